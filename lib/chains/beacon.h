@@ -38,7 +38,11 @@ struct chains_network {
 };
 
 /** Reads a chain file (README.md); an empty one stands for mainnet. MK_EMALFORMED. */
-int chains_network_parse(struct chains_network *ret, struct mk_bytes file, struct mk_fault *reterr);
+[[nodiscard]] int chains_network_parse(struct chains_network *ret, struct mk_bytes file,
+                                       struct mk_fault *reterr);
+/** Does the `data` of a node's /eth/v1/config/spec have a fork that n lacks, or schedules
+ * otherwise? If so, *ret_how describes the first, as the rest of a sentence about the node. */
+bool chains_network_differs(const struct chains_network *n, json_t *spec, struct mk_fault *ret_how);
 enum chains_fork chains_fork_named(const char *name);
 enum chains_fork chains_fork_at(const struct chains_network *n, uint64_t slot);
 
@@ -62,8 +66,8 @@ struct evm_word chains_hash_pair(struct evm_word left, struct evm_word right);
 struct evm_word chains_merkleize(const void *p, size_t n);
 /** The same, padded to at least so many chunks. */
 struct evm_word chains_merkleize_padded(struct mk_bytes data, size_t chunks);
-bool chains_branch_holds(const struct chains_branch *b, struct evm_word leaf, unsigned gindex,
-                         struct evm_word root);
+[[nodiscard]] bool chains_branch_holds(const struct chains_branch *b, struct evm_word leaf,
+                                       unsigned gindex, struct evm_word root);
 
 /* --- messages (message.c) --- */
 
@@ -95,15 +99,16 @@ struct chains_update {
 enum chains_message { CHAINS_BOOTSTRAP, CHAINS_UPDATE };
 
 /** Reads decimal text (may be NULL) as a little-endian number. False: it is none, or too large. */
-bool chains_decimal(uint8_t *number, size_t size, const char *text);
+[[nodiscard]] bool chains_decimal(uint8_t *number, size_t size, const char *text);
 /** Decodes the beacon API's {version, data}. *out is overwritten in any case. MK_EMALFORMED names
  * the field; MK_ENOTSUP: the fork is not known. */
-int chains_message_of_json(struct chains_update *out, const struct chains_network *n,
-                           enum chains_message kind, const json_t *message,
-                           struct mk_fault *reterr);
+[[nodiscard]] int chains_message_of_json(struct chains_update *out, const struct chains_network *n,
+                                         enum chains_message kind, const json_t *message,
+                                         struct mk_fault *reterr);
 /** The same of SSZ, in the layout of the fork of the first header's slot, up to Fulu. */
-int chains_message_of_ssz(struct chains_update *out, const struct chains_network *n,
-                          enum chains_message kind, struct mk_bytes ssz, struct mk_fault *reterr);
+[[nodiscard]] int chains_message_of_ssz(struct chains_update *out, const struct chains_network *n,
+                                        enum chains_message kind, struct mk_bytes ssz,
+                                        struct mk_fault *reterr);
 
 /* --- the store (store.c) --- */
 
@@ -120,13 +125,13 @@ struct chains_store {
 
 /** initialize_light_client_store. MK_EREFUSED with the rule; MK_ENOTSUP: the fork is not known, or
  * the build has no BLS. */
-int chains_store_init(struct chains_store *ret, const struct chains_network *n,
-                      const struct evm_word *checkpoint, const struct chains_update *bootstrap,
-                      struct mk_fault *reterr);
+[[nodiscard]] int chains_store_init(struct chains_store *ret, const struct chains_network *n,
+                                    const struct evm_word *checkpoint,
+                                    const struct chains_update *bootstrap, struct mk_fault *reterr);
 /** process_light_client_update. An error leaves the store unchanged: those above, MK_ESIGNATURE, or
  * MK_ESTALE for an update that is behind the store. */
-int chains_store_update(struct chains_store *s, const struct chains_update *u,
-                        uint64_t current_slot, struct mk_fault *reterr);
+[[nodiscard]] int chains_store_update(struct chains_store *s, const struct chains_update *u,
+                                      uint64_t current_slot, struct mk_fault *reterr);
 /** process_light_client_store_force_update. Test cases have it; a reader never forces. */
 void chains_store_force(struct chains_store *s, uint64_t current_slot);
 uint64_t chains_store_period(const struct chains_store *s, uint64_t slot);

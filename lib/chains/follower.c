@@ -3,9 +3,14 @@
  * After the bootstrap, each poll asks for the optimistic update. Every few slots it first asks for
  * the committees that are missing and for finality. One node is asked until it fails or falls
  * behind; when all have failed in a row, the follower backs off. A node that fails at catching up
- * is still asked for the optimistic update, which is often all that a price needs. */
+ * is still asked for the optimistic update, which is often all that a price needs.
+ *
+ * Beside the polls, it asks a node for its forks every hour, and warns of one that it would miss.
+ */
 #include "chains/follower.h"
 #include "web/retry.h"
+
+#include <internal/cleanup.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -17,6 +22,7 @@
 #define FINALITY_LAG_EPOCHS 4u
 #define CHECKPOINT_WARN_DAYS 14u
 #define DAY_S 86400u
+#define SCHEDULE_EVERY_NS (3600 * MK_S)
 #define MESSAGE_SHOWN 120 /* bytes of a node's own words */
 #define HTTP_OK 200u
 #define HTTP_NOT_FOUND 404u
@@ -90,6 +96,57 @@ static void follower_skip(struct chains_follower *f, bool answered, const struct
         mk_fault_from(&f->setback, 0, fault, "beacon node %u: %s: %s", f->node,
                       f->step == FOLLOWER_UPDATES ? "updates" : "finality_update", fault->text);
     f->step = answered && f->step == FOLLOWER_UPDATES ? FOLLOWER_FINALITY : FOLLOWER_OPTIMISTIC;
+}
+
+/* A query in the node's URL, such as an API key, is kept. */
+static int follower_get(struct chains_follower *f, struct mk_http_call *call, unsigned node,
+                        const char *path, struct mk_fault *reterr)
+{
+    const struct sources_endpoint *to = &f->config->beacon.v[node];
+    const struct mk_http_field accept = {MK_STR("Accept"), MK_STR("application/json")};
+    const struct mk_http_message get = {.fields = &accept, .n_fields = 1};
+    struct mk_str query = to->url, base = mk_str_cut(&query, '?');
+    MK_AUTO_BUF(url);
+
+    mk_buf_put(&url, base.p, base.n > 0 && base.p[base.n - 1] == '/' ? base.n - 1 : base.n);
+    mk_buf_put_str(&url, path);
+    if (query.p != NULL)
+        mk_buf_printf(&url, "%c%.*s", strchr(path, '?') != NULL ? '&' : '?', (int)query.n, query.p);
+    return sources_send(f->reader, call, to, mk_buf_text(&url), &get, reterr);
+}
+
+/* No price depends on the answer, so a node that has none is not at fault. */
+static void follower_schedule_came(struct mk_http_call *c, int status,
+                                   const struct mk_http_message *answer, const struct mk_fault *)
+{
+    struct chains_follower *f = mk_container_of(c, struct chains_follower, schedule.call);
+    struct mk_fault how, warning;
+    json_t *body = NULL;
+
+    f->schedule.due_ns = mk_now(f->reader->env) + SCHEDULE_EVERY_NS;
+    if (status == 0 && answer->status == HTTP_OK && web_check_values(answer->body, NULL) == 0)
+        body = web_parse(answer->body, NULL);
+    if (chains_network_differs(&f->store.network, json_object_get(body, "data"), &how)) {
+        mk_fault(&warning, 0, "beacon node %u %s", f->schedule.node, how.text);
+        f->reader->warn(f->reader, warning.text);
+    }
+    json_decref(body);
+    f->schedule.node = (f->schedule.node + 1) % (unsigned)f->config->beacon.n;
+}
+
+static void follower_ask_schedule(struct chains_follower *f)
+{
+    struct mk_fault ignored;
+
+    if (f->reader->warn == NULL || mk_now(f->reader->env) < f->schedule.due_ns)
+        return;
+    if (f->schedule.due_ns == 0)
+        f->schedule.node = f->node; /* it has just answered */
+    f->schedule.call.done = follower_schedule_came;
+    f->schedule.due_ns =
+        follower_get(f, &f->schedule.call, f->schedule.node, "/eth/v1/config/spec", &ignored) == 0
+            ? UINT64_MAX
+            : mk_now(f->reader->env) + SCHEDULE_EVERY_NS;
 }
 
 static void follower_end_poll(struct chains_follower *f)
@@ -228,6 +285,8 @@ static void follower_answered(struct mk_http_call *c, int status,
     if (status != 0 && body != NULL)
         sources_count_refusal(f->reader, "light client: invalid message");
     json_decref(body);
+    if (status == 0)
+        follower_ask_schedule(f);
     if (status != 0 && optional)
         follower_skip(f, answered, &why);
     else if (status != 0)
@@ -238,12 +297,8 @@ static void follower_answered(struct mk_http_call *c, int status,
         sources_wake_in(f->reader, &f->timer, 0);
 }
 
-/* The present step's URL. A query of the base, such as an API key, is kept. */
-static void follower_url(struct mk_buf *out, struct chains_follower *f, struct mk_str base)
+static void follower_path(struct mk_buf *out, struct chains_follower *f)
 {
-    struct mk_str query = base, path = mk_str_cut(&query, '?');
-
-    mk_buf_put(out, path.p, path.n > 0 && path.p[path.n - 1] == '/' ? path.n - 1 : path.n);
     mk_buf_put_str(out, "/eth/v1/beacon/light_client/");
     switch (f->step) {
     case FOLLOWER_BOOTSTRAP:
@@ -260,28 +315,21 @@ static void follower_url(struct mk_buf *out, struct chains_follower *f, struct m
         mk_buf_put_str(out, "optimistic_update");
         break;
     }
-    if (query.p != NULL)
-        mk_buf_printf(out, "%c%.*s", f->step == FOLLOWER_UPDATES ? '&' : '?', (int)query.n,
-                      query.p);
 }
 
 static void follower_ask(struct mk_timer *t)
 {
     struct chains_follower *f = mk_container_of(t, struct chains_follower, timer);
-    const struct sources_endpoint *node = &f->config->beacon.v[f->node];
-    const struct mk_http_field accept = {MK_STR("Accept"), MK_STR("application/json")};
-    const struct mk_http_message get = {.fields = &accept, .n_fields = 1};
-    struct mk_buf url = {0};
+    MK_AUTO_BUF(path);
     struct mk_fault fault;
 
     if (mk_now(f->reader->env) < f->not_before_ns) {
         mk_timer_start(f->reader->env, t, f->not_before_ns);
         return;
     }
-    follower_url(&url, f, node->url);
-    if (sources_send(f->reader, &f->call, node, mk_buf_text(&url), &get, &fault) != 0)
+    follower_path(&path, f);
+    if (follower_get(f, &f->call, f->node, mk_buf_text(&path), &fault) != 0)
         follower_fail(f, &fault);
-    mk_buf_done(&url);
 }
 
 void chains_follower_start(struct chains_follower *f)
@@ -294,5 +342,6 @@ void chains_follower_start(struct chains_follower *f)
 void chains_follower_stop(struct chains_follower *f)
 {
     mk_http_cancel(&f->call);
+    mk_http_cancel(&f->schedule.call);
     mk_timer_stop(&f->timer);
 }

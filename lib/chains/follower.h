@@ -26,6 +26,11 @@ struct chains_follower {
     uint64_t not_before_ns; /* the Retry-After of the only node */
     struct mk_http_call call;
     struct mk_timer timer;
+    struct {
+        struct mk_http_call call;
+        unsigned node;
+        uint64_t due_ns; /* UINT64_MAX: the call runs */
+    } schedule;
 };
 
 void chains_follower_start(struct chains_follower *f);

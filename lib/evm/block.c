@@ -40,7 +40,8 @@ static const struct {
 
 int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr)
 {
-    struct evm_block b = {.txs = json_object_get(j, "transactions")};
+    struct evm_block b = {.txs = json_object_get(j, "transactions"),
+                          .amsterdam = json_is_string(json_object_get(j, "slotNumber"))};
 
     if (evm_json_get_exact(&b.hash, sizeof b.hash, json_object_get(j, "hash")) != 0 ||
         evm_json_get_exact(&b.parent, sizeof b.parent, json_object_get(j, "parentHash")) != 0 ||

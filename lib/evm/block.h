@@ -9,9 +9,10 @@ struct evm_block {
     struct evm_word hash, parent;
     uint64_t number, time, gas_limit;
     const json_t *txs; /* their hashes; lent from the JSON */
+    bool amsterdam;    /* it is of that fork, or a later one */
 };
 /** MK_EPROTOCOL: j is no block. */
-int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr);
+[[nodiscard]] int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr);
 /** Are these signed transactions its last ones, in this order? */
 bool evm_block_ends_with(const struct evm_block *b, const struct mk_bytes *txs, size_t n);
 
@@ -19,10 +20,10 @@ bool evm_block_ends_with(const struct evm_block *b, const struct mk_bytes *txs, 
  * not give the block's `hash`. */
 int evm_header_encode(struct mk_bytes *ret, const json_t *block, struct mk_arena *a);
 /** The other way, with `hash`. Given; NULL if it is malformed. */
-json_t *evm_header_decode(struct mk_bytes header);
+[[nodiscard]] json_t *evm_header_decode(struct mk_bytes header);
 /** The header's fields of a block of any fork up to Amsterdam. Given; NULL unless they have this
  * hash. */
-json_t *evm_header_verified(const json_t *block, const struct evm_word *hash);
+[[nodiscard]] json_t *evm_header_verified(const json_t *block, const struct evm_word *hash);
 
 /** A decoded transaction as a call to simulate. Given. */
 json_t *evm_json_tx(const struct evm_tx *tx, const struct evm_address *sender);

@@ -313,6 +313,7 @@ static int executor_take_attributes(struct atelier_executor *x, struct mk_fault 
     mk_datum_copy(&r->attributes, &lattice_attributes_type, &a->payload_attributes, &r->arena);
     r->attributes.suggested_fee_recipient = x->content->fee_recipient;
     r->announced = true;
+    r->amsterdam |= r->attributes.slot_number.some;
     return 0;
 }
 
@@ -335,6 +336,7 @@ static int executor_head_came(struct atelier_executor *x, json_t *results, struc
     x->run.built.parent = head.hash;
     x->run.built.number = head.number + 1;
     x->run.parent_gas_limit = head.gas_limit;
+    x->run.amsterdam = head.amsterdam;
     if (x->beacon != NULL && x->run.list.fixed)
         rv = executor_take_attributes(x, reterr);
     if (rv == 0 && x->beacon == NULL && x->nonces == ATELIER_NONCES_UNKNOWN)
@@ -395,7 +397,8 @@ void atelier_executor_start(struct atelier_executor *x, const struct atelier_lis
     r->kept = mk_arena_take(&r->arena, LATTICE_BITMAP_LEN(n));
     r->built = (struct atelier_built){l->slot, .kept = {r->kept, LATTICE_BITMAP_LEN(n)}};
     for (size_t i = 0; i < n; i++) {
-        evm_tx_decode(&r->txs[i], NULL, atelier_list_at(&r->list, i)->raw, NULL);
+        /* One that does not decode has no gas, so the screen leaves it out. */
+        (void)evm_tx_decode(&r->txs[i], NULL, atelier_list_at(&r->list, i)->raw, NULL);
         lattice_bit_set(r->kept, i);
     }
     if (l->bundle.n > ATELIER_BUNDLE_MAX)

@@ -58,6 +58,7 @@ struct atelier_run {
     json_t *calls;
     size_t probe_before, probe_after; /* their places among those */
     uint64_t parent_gas_limit;
+    bool amsterdam; /* the parent or the announcement shows that this fork has begun */
     bool announced; /* a beacon node has given the attributes, so the node builds real blocks */
     struct lattice_attributes attributes;
     uint64_t gas_limit; /* of the last such block, as the next */
@@ -123,14 +124,14 @@ void atelier_screen(struct atelier_executor *x);
 /** Adds the call that fails unless what is kept of the first `tried`, and the tail, is valid. */
 void atelier_validate_ask(const struct atelier_executor *x, json_t *batch);
 /** Takes its result. MK_EREFUSED: the block is too large for a commit. */
-int atelier_validate_read(struct atelier_executor *x, const json_t *result,
-                          struct mk_fault *reterr);
+[[nodiscard]] int atelier_validate_read(struct atelier_executor *x, const json_t *result,
+                                        struct mk_fault *reterr);
 /** The params of a simulation that fails on a node which checks nonces. */
-json_t *atelier_validate_wrong_nonce(const struct atelier_executor *x);
+[[nodiscard]] json_t *atelier_validate_wrong_nonce(const struct atelier_executor *x);
 /** For other nodes: a block to simulate behind the list, and whether its result shows the nonces
  * that the screen has counted. */
-json_t *atelier_validate_nonces_block(const struct atelier_executor *x);
-bool atelier_validate_nonces(const struct atelier_executor *x, const json_t *block);
+[[nodiscard]] json_t *atelier_validate_nonces_block(const struct atelier_executor *x);
+[[nodiscard]] bool atelier_validate_nonces(const struct atelier_executor *x, const json_t *block);
 /** Goes on to add the tail and the header. */
 int atelier_payer_start(struct atelier_executor *x, struct mk_fault *reterr);
 

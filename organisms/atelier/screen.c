@@ -2,8 +2,11 @@
  * what a node's simulation lets pass (executor.h). */
 #include "atelier/executor.h"
 
-#define INTRINSIC_GAS 21000u
-#define TX_GAS_MAX (1u << 24) /* EIP-7825, which geth's simulation does not check */
+/* What a transaction may declare. geth's simulation does not check the upper bound. */
+#define OSAKA_GAS_MIN 21000u
+#define OSAKA_GAS_MAX (1u << 24)     /* EIP-7825 */
+#define AMSTERDAM_GAS_MIN 12000u     /* EIP-2780 */
+#define AMSTERDAM_GAS_MAX UINT32_MAX /* EIP-8037 */
 
 MK_CHOICE_DEFINE(atelier_why, ATELIER_WHY_TABLE)
 MK_STRUCT_DEFINE(atelier_account, "AtelierAccount", ATELIER_ACCOUNT_TABLE)
@@ -57,13 +60,17 @@ static enum atelier_why_number screen_charge(struct atelier_executor *x, size_t 
     return atelier_why_kept;
 }
 
+static bool screen_is_in_bounds(const struct atelier_run *r, uint64_t gas)
+{
+    return r->amsterdam ? gas >= AMSTERDAM_GAS_MIN && gas <= AMSTERDAM_GAS_MAX
+                        : gas >= OSAKA_GAS_MIN && gas <= OSAKA_GAS_MAX;
+}
+
 static bool screen_has_room(const struct atelier_content *c, bool order, uint64_t used,
                             uint64_t gas)
 {
     const mk_u128_d total = (mk_u128_d)used + gas;
 
-    if (gas > TX_GAS_MAX)
-        return false;
     if (order)
         return gas <= c->gas_limit / 8 && total <= c->gas_limit / 4 * 3;
     return total + (c->payer ? ATELIER_TAIL * ATELIER_TRANSFER_GAS : 0) <= c->gas_limit;
@@ -86,7 +93,8 @@ void atelier_screen(struct atelier_executor *x)
 
         if (!lattice_bit(r->built.kept, i))
             continue;
-        if (gas < INTRINSIC_GAS || !screen_has_room(x->content, i < r->list.orders.n, used, gas))
+        if (!screen_is_in_bounds(r, gas) ||
+            !screen_has_room(x->content, i < r->list.orders.n, used, gas))
             why = atelier_why_gas;
         else if (x->rpc_url != NULL)
             why = screen_charge(x, i);

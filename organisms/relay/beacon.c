@@ -14,7 +14,8 @@ static uint64_t beacon_epoch(const struct relay_beacon *b, uint64_t slot)
 {
     uint64_t slots = 1;
 
-    web_get_u64(&slots, b->spec, "SLOTS_PER_EPOCH");
+    /* Nothing depends on the epoch before the node has answered. */
+    (void)web_get_u64(&slots, b->spec, "SLOTS_PER_EPOCH");
     return slot / mk_max(slots, 1);
 }
 
@@ -43,11 +44,16 @@ const char *relay_beacon_fork(const struct relay_beacon *b, struct relay_fork *r
 
 static int beacon_read(struct relay_beacon *b, json_t *data, struct mk_fault *reterr)
 {
-    uint64_t genesis_s;
+    uint64_t genesis_s, gloas;
     int rv = 0;
 
     if (b->spec == NULL) {
         b->spec = json_incref(data);
+        if (web_get_u64(&gloas, data, "GLOAS_FORK_EPOCH") && gloas != UINT64_MAX)
+            mk_host_log(b->driver->host,
+                        "beacon_url: the chain forks to Gloas at epoch %" PRIu64
+                        "; from then on no relay and no builder API takes a block",
+                        gloas);
         b->again_ms = 0;
     } else if (!b->has_genesis) {
         if (!EVM_BOOST_READ(&b->validators_root, data, "genesis_validators_root") ||

@@ -3,6 +3,8 @@
 #include "evm/block.h"
 #include "tally/internal.h"
 
+#include <internal/cleanup.h>
+
 #include <inttypes.h>
 
 #define SYSTEM_TYPE_OP_STACK 0x7eu
@@ -36,7 +38,8 @@ static int watcher_read_income(struct tally_watcher *w, const json_t *results,
     for (size_t i = 0; i < w->ahead; i++) {
         uint64_t type = 0;
 
-        evm_json_get_u64(&type, json_object_get(json_array_get(receipts, i), "type"));
+        /* A receipt without a type is not of a system transaction. */
+        (void)evm_json_get_u64(&type, json_object_get(json_array_get(receipts, i), "type"));
         if (type != SYSTEM_TYPE_OP_STACK && type != SYSTEM_TYPE_ARBITRUM)
             return watcher_foreign(w, reterr);
     }
@@ -82,18 +85,16 @@ static int watcher_read_block(struct tally_watcher *w, const json_t *results,
     const struct atelier_candidate *c = &w->candidate;
     const uint64_t needed = c->number + w->content->confirmations;
     struct evm_block b;
-    uint64_t head = 0;
-    int rv = evm_chain_check(json_array_get(results, 0), w->content->chain_id, reterr);
+    uint64_t head;
 
-    evm_json_get_u64(&head, json_array_get(results, 1));
-    if (rv == 0 && head < needed) {
+    MK_TRY(evm_chain_check(json_array_get(results, 0), w->content->chain_id, reterr));
+    if (evm_json_get_u64(&head, json_array_get(results, 1)) != 0)
+        return mk_fault(reterr, MK_EPROTOCOL, "eth_blockNumber: the result is no number");
+    if (head < needed) {
         w->missing = needed - head;
         return MK_ESTALE;
     }
-    if (rv == 0)
-        rv = evm_block_read(&b, json_array_get(results, 2), reterr);
-    if (rv != 0)
-        return rv;
+    MK_TRY(evm_block_read(&b, json_array_get(results, 2), reterr));
     if (!evm_word_eq(&b.parent, &c->parent) || b.time != c->time ||
         !evm_block_ends_with(&b, w->block.txs.v, w->block.txs.n))
         return watcher_foreign(w, reterr);

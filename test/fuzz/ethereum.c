@@ -67,8 +67,9 @@ bool fuzz_pool(const uint8_t *p, size_t n)
 
     chains_price_of_result(&price, &pool, input);
     do {
+        /* What the input lacks stays zero. */
         for (; s.known < s.n; s.known++)
-            evm_abi_get(&s.values[s.known], input, s.known);
+            (void)evm_abi_get(&s.values[s.known], input, s.known);
         chains_price_of_storage(&price, &pool, &s, 0);
     } while (s.known < s.n);
     mk_keccak256(root.b, input);

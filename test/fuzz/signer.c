@@ -57,8 +57,9 @@ bool fuzz_duty(const uint8_t *p, size_t n)
         return true;
     chain =
         (struct signer_chain){0, 6, 8, 4, {&(struct signer_fork){MK_STR("electra"), {{5}}, 0}, 1}};
-    signer_duty_parse(&duty, &guess, MK_BYTES(p, n), &(struct signer_context){c.root, &chain}, NULL,
-                      NULL);
+    /* Either verdict will do. */
+    (void)signer_duty_parse(&duty, &guess, MK_BYTES(p, n), &(struct signer_context){c.root, &chain},
+                            NULL, NULL);
     if (signer_duty_parse(&duty, &guess, MK_BYTES(p, n), &c, NULL, NULL) != 0)
         return false;
     if (signer_guard_pass(&guard, &duty) == NULL) {
@@ -170,8 +171,10 @@ bool fuzz_sealed_file(const uint8_t *p, size_t n)
     struct signer_sealed file;
     const bool parsed = signer_sealed_parse(&file, "f", MK_BYTES(p, n), &arena, NULL) == 0;
 
+    /* Either verdict will do. */
     if (parsed)
-        signer_sealed_check(&file, "f", MK_STR("f"), file.head.signer, &(struct mk_fault){{0}});
+        (void)signer_sealed_check(&file, "f", MK_STR("f"), file.head.signer,
+                                  &(struct mk_fault){{0}});
     mk_arena_done(&arena);
     return parsed;
 }

@@ -250,13 +250,23 @@ def gloas():
            chain_file=write(folder, 'gloas.json', json.dumps({**later.network, 'genesis_time': later.genesis_time})))
 
 
+def announced():
+    """a fork that a beacon node announces and the reader does not know gets a warning, and prices go on"""
+    def answer(path, _):
+        return {'data': {'HEZE_FORK_EPOCH': '900000'}} if path == '/eth/v1/config/spec' else pools.beacon.serve(path)
+    source = pools.source(beacon=[serve(answer)])
+    with running('oracle', 'read', oracle([source]), '--chain', pools.chain_file) as wait:
+        wait('beacon node 0 announces the fork heze for epoch 900000')
+    expect((source, pools.price))
+
+
 def mainnet():
     """the reader follows recorded mainnet data to its last block, and warns of the old checkpoint"""
     recording = Path(os.environ['MK_VECTORS'], 'open/light_client/mainnet')
     if not recording.exists():
         raise Missing('needs vectors/open/light_client')
     files = {file.stem: json.loads(file.read_text()) for file in recording.iterdir()}
-    replay = serve(lambda path, _: next(content for name, content in files.items() if '/' + name in path))
+    replay = serve(lambda path, _: next((content for name, content in files.items() if '/' + name in path), None))
     source = pools.source(chain_id=1, checkpoint=files['case']['trusted_block_root'][2:], beacon=[replay])
     with running('oracle', 'read', oracle([source])) as wait:
         wait('days old')
@@ -350,7 +360,7 @@ def client_cert():
 
 
 CASES = [prices, client_cert, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, execution_errors,
-         gloas, mainnet, follows, contract]
+         gloas, announced, mainnet, follows, contract]
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.ExitStack() as stack:
     try:
         pools = stack.enter_context(Pools(folder))

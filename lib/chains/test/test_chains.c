@@ -83,7 +83,8 @@ static size_t refuse_altered_account(const char *name, const char *member)
     assert_non_null(all);
     result = json_object_get(all, member);
     state_root = word_at(json_object_get(all, "block"), "stateRoot");
-    evm_json_get_exact(&account, sizeof account, json_object_get(result, "address"));
+    assert_int_equal(
+        evm_json_get_exact(&account, sizeof account, json_object_get(result, "address")), 0);
     assert_null(chains_proof_account(&storage_root, &state_root, &account, result));
     refuse_alterations(state_root, MK_ID_BYTES(&account), json_object_get(result, "accountProof"));
     json_array_foreach(json_object_get(result, "storageProof"), i, item)
@@ -274,6 +275,86 @@ static void test_the_builtin_mainnet_is_the_recorded_one(void **state)
     json_decref(j);
 }
 
+static struct chains_network network_of(const char *text)
+{
+    struct chains_network n;
+
+    assert_int_equal(chains_network_parse(&n, mk_str_bytes(mk_str_of(text)), NULL), 0);
+    return n;
+}
+
+static void test_mainnet_forks_to_gloas_on_26_january_2027(void **)
+{
+    const struct chains_network n = network_of("");
+    const uint64_t slot = (1800974423 - n.genesis_time) / n.seconds_per_slot; /* 14:40:23 UTC */
+    json_t *empty = json_pack("{sss{}}", "version", "gloas", "data");
+    struct chains_update u;
+
+    assert_int_equal(chains_fork_at(&n, slot - 1), CHAINS_FULU);
+    assert_int_equal(chains_fork_at(&n, slot), CHAINS_GLOAS);
+    assert_memory_equal(n.forks[CHAINS_GLOAS].version, "\7\0\0\0", 4);
+    assert_int_equal(chains_message_of_json(&u, &n, CHAINS_BOOTSTRAP, empty, NULL), MK_EMALFORMED);
+    json_decref(empty);
+}
+
+#define CHAIN_FILE(root, forks) \
+    "{\"preset\":\"mainnet\",\"genesis_validators_root\":\"0x" root "\",\"forks\":[" forks "]}"
+#define SEPOLIA "d8ea171f3c94aea21ebc42a1ed61052acf3f9209c00e4efbaaddac09ed9b8078"
+#define PRIVATE "00000000000000000000000000000000000000000000000000000000000000aa"
+#define FULU "{\"name\":\"fulu\",\"version\":\"0x90000075\",\"epoch\":272640}"
+
+static void test_a_file_of_a_public_network_gains_its_later_forks(void **)
+{
+    struct chains_network n = network_of(CHAIN_FILE(SEPOLIA, FULU));
+
+    assert_int_equal(n.genesis_time, 1655733600);
+    assert_int_equal(chains_fork_at(&n, 353024 * 32 - 1), CHAINS_FULU);
+    assert_int_equal(chains_fork_at(&n, 353024 * 32), CHAINS_GLOAS);
+    assert_memory_equal(n.forks[CHAINS_GLOAS].version, "\x90\0\0\x76", 4);
+    n = network_of(CHAIN_FILE(SEPOLIA, FULU
+                              ",{\"name\":\"gloas\",\"version\":\"0x90000076\",\"epoch\":400000}"));
+    assert_int_equal(n.forks[CHAINS_GLOAS].epoch, 400000);
+    n = network_of(CHAIN_FILE(PRIVATE, FULU));
+    assert_false(n.forks[CHAINS_GLOAS].scheduled);
+}
+
+static void test_a_nodes_schedule_is_compared(void **)
+{
+#define NEVER "\"18446744073709551615\""
+    static const struct {
+        const char *file, *spec, *warning;
+    } cases[] = {
+        {"", "\"GLOAS_FORK_EPOCH\":\"505600\",\"GLOAS_FORK_VERSION\":\"0x07000000\""},
+        {"", "\"HEZE_FORK_EPOCH\":" NEVER ",\"FULU_FORK_EPOCH\":\"411392\""},
+        {"", "\"HEZE_FORK_EPOCH\":\"soon\",\"RUN THIS_FORK_EPOCH\":\"1\",\"_FORK_EPOCH\":\"1\""},
+        {"", "\"AAAAAAAAAAAAAAAAAAAAAAAAA_FORK_EPOCH\":\"1\""},
+        {"",
+         "\"LATER_FORK_EPOCH\":\"700000\",\"HEZE_FORK_EPOCH\":\"600000\",\"I_FORK_EPOCH\":"
+         "\"800000\"",
+         "heze for epoch 600000 (2028-03-21T04:00:23Z), which this release cannot follow"},
+        {"", "\"HEZE_FORK_EPOCH\":\"18446744073709551614\"", "(9999-12-31T23:59:59Z)"},
+        {"", "\"GLOAS_FORK_EPOCH\":\"505856\"", "gloas for epoch 505856"},
+        {"", "\"GLOAS_FORK_EPOCH\":\"505600\",\"GLOAS_FORK_VERSION\":\"0x07000001\"", "chain file"},
+        {"", "\"GLOAS_FORK_EPOCH\":" NEVER, "expects at epoch 505600 (2027-01-26T14:40:23Z)"},
+        {CHAIN_FILE(PRIVATE, FULU), "\"DENEB_FORK_EPOCH\":\"0\",\"GLOAS_FORK_EPOCH\":" NEVER},
+        {CHAIN_FILE(PRIVATE, FULU), "\"GLOAS_FORK_EPOCH\":\"300000\"", "chain file"},
+    };
+
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        const struct chains_network n = network_of(cases[i].file);
+        struct mk_fault how = {{0}};
+        char text[256];
+        json_t *spec;
+
+        snprintf(text, sizeof text, "{%s}", cases[i].spec);
+        assert_non_null(spec = json_loads(text, 0, NULL));
+        if (chains_network_differs(&n, spec, &how) != (cases[i].warning != NULL) ||
+            (cases[i].warning != NULL && strstr(how.text, cases[i].warning) == NULL))
+            fail_msg("%s: %s", text, how.text);
+        json_decref(spec);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +363,9 @@ int main(void)
         cmocka_unit_test(test_embedded_nodes_may_be_listed_or_not),
         cmocka_unit_test(test_any_window_is_found_in_six_round_trips),
         cmocka_unit_test(test_the_builtin_mainnet_is_the_recorded_one),
+        cmocka_unit_test(test_mainnet_forks_to_gloas_on_26_january_2027),
+        cmocka_unit_test(test_a_file_of_a_public_network_gains_its_later_forks),
+        cmocka_unit_test(test_a_nodes_schedule_is_compared),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

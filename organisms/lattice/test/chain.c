@@ -76,7 +76,8 @@ static uint64_t chain_named(const struct chain *c, const json_t *j)
 {
     uint64_t number = c->head;
 
-    evm_json_get_u64(&number, json_is_object(j) ? json_object_get(j, "blockHash") : j);
+    /* "latest" is the head. */
+    (void)evm_json_get_u64(&number, json_is_object(j) ? json_object_get(j, "blockHash") : j);
     return number;
 }
 
@@ -86,10 +87,10 @@ static json_t *chain_block_json(const struct chain *c, uint64_t n)
 
     for (size_t i = 0; i < c->blocks[n].txs.n; i++)
         json_array_append_new(txs, chain_word(evm_tx_hash(c->blocks[n].txs.v[i])));
-    return json_pack("{sosososossso}", "hash", chain_word(evm_word_of(n)), "parentHash",
+    return json_pack("{sososososssoso*}", "hash", chain_word(evm_word_of(n)), "parentHash",
                      chain_word(evm_word_of(n - 1)), "number", evm_json_quantity(n), "timestamp",
                      evm_json_quantity(c->blocks[n].time), "gasLimit", "0x1000000", "transactions",
-                     txs);
+                     txs, "slotNumber", c->amsterdam ? evm_json_quantity(c->blocks[n].slot) : NULL);
 }
 
 static json_t *chain_simulate(const struct chain *c, const json_t *request)
@@ -103,8 +104,9 @@ static json_t *chain_simulate(const struct chain *c, const json_t *request)
         struct evm_address to = {0};
         evm_wei value = 0;
 
-        evm_json_get_exact(&to, sizeof to, json_object_get(json_array_get(calls, i), "to"));
-        evm_json_get_quantity(&value, json_object_get(json_array_get(calls, i), "value"));
+        /* A call may lack either. */
+        (void)evm_json_get_exact(&to, sizeof to, json_object_get(json_array_get(calls, i), "to"));
+        (void)evm_json_get_quantity(&value, json_object_get(json_array_get(calls, i), "value"));
         if (value == CHAIN_BREAKS ||
             (value == CHAIN_INVALID && json_is_true(json_object_get(request, "validation")))) {
             json_decref(results);
@@ -126,7 +128,7 @@ static json_t *chain_result(const struct chain *c, struct mk_str method, const j
     if (mk_str_is(method, "eth_chainId"))
         return evm_json_quantity(1);
     if (mk_str_is(method, "eth_blockNumber"))
-        return evm_json_quantity(c->head);
+        return c->garbled ? json_null() : evm_json_quantity(c->head);
     if (mk_str_is(method, "eth_getBlockByNumber"))
         return chain_named(c, first) > c->head ? json_null()
                                                : chain_block_json(c, chain_named(c, first));

@@ -26,8 +26,10 @@ struct chain {
     char url[32];
     struct chain_block blocks[CHAIN_BLOCKS_MAX];
     uint64_t head;
-    bool mute;  /* the proposer takes blocks, but its answers are lost */
-    bool lying; /* it acknowledges blocks, and mines others */
+    bool mute;      /* the proposer takes blocks, but its answers are lost */
+    bool lying;     /* it acknowledges blocks, and mines others */
+    bool amsterdam; /* its blocks have that fork's slot number */
+    bool garbled;   /* it answers eth_blockNumber with no number */
     /* private */
     struct mk_http_server server;
     struct mk_timer timer;

@@ -3,6 +3,7 @@
 #include "rules.h"
 
 #include "atelier/executor.h"
+#include "tally/internal.h"
 
 #define TX(account, ...) chain_sign(r->bed, account, (struct evm_tx){__VA_ARGS__})
 #define MEMBER(i) (&r->twins->members[i])
@@ -184,6 +185,34 @@ static void cheat_31_the_executor_keeps_what_runs_and_pays(void **state)
     chain_close(chain);
 }
 
+static void the_bounds_on_gas_are_those_of_the_fork(void **state)
+{
+    struct rules *r = *state;
+    struct chain *chain = chain_open(lattice_bed_new(1, COA_LATTICE_ORGANISMS, 0));
+    const struct {
+        uint64_t gas;
+        bool stays[2]; /* before Amsterdam, and from then on */
+    } cases[] = {{11999, {false, false}},  {12000, {false, true}},
+                 {20999, {false, true}},   {21000, {true, true}},
+                 {1u << 24, {true, true}}, {(1u << 24) + 1, {false, true}}};
+    struct atelier_entry entry = {0};
+    const struct atelier_list list = {SLOT, true, .bundle = {&entry, 1}};
+    struct atelier_executor x = {ran, chain->bed->loop, &chain->bed->plan.atelier, chain->url};
+
+    assert_int_equal(lattice_plan_link(&chain->bed->plan, NULL), 0);
+    for (size_t i = 0; i < 2 * MK_COUNT(cases); i++) {
+        chain->amsterdam = i % 2;
+        assert_true(atelier_entry_decode(&entry, TX(2, .gas = cases[i / 2].gas), 1));
+        atelier_executor_start(&x, &list);
+        world_run(chain->bed->w, 500);
+        assert_false(x.running);
+        assert_int_equal(lattice_bit(x.run.built.kept, 0), cases[i / 2].stays[i % 2]);
+        assert_int_equal(x.run.left_out[atelier_why_gas], !cases[i / 2].stays[i % 2]);
+    }
+    atelier_executor_stop(&x);
+    chain_close(chain);
+}
+
 /* --- relay ------------------------------------------------------------------------------------ */
 
 static struct mk_exhibit candidate(struct rules *r, uint64_t slot)
@@ -324,6 +353,31 @@ static void cheats_36_37_a_block_is_divided_and_signed_once(void **state)
     assert_string_equal(seen(r, 0, SLOT + 1, 8), "block: another slot has divided it");
 }
 
+static int watched_status;
+
+static void watched(struct tally_watcher *, int status, const struct mk_fault *)
+{
+    watched_status = status;
+}
+
+/* Otherwise the member would wait for blocks that exist, and log nothing. */
+static void a_head_that_is_no_number_is_the_nodes_failure(void **)
+{
+    struct chain *chain = chain_open(lattice_bed_new(1, COA_LATTICE_ORGANISMS, 0));
+    struct tally_watcher w = {watched, chain->bed->loop, &chain->bed->plan.tally, chain->url};
+
+    assert_int_equal(lattice_plan_link(&chain->bed->plan, NULL), 0);
+    for (unsigned garbled = 0; garbled < 2; garbled++) {
+        chain->garbled = garbled;
+        tally_watcher_start(&w, &(struct atelier_candidate){SLOT, .number = CHAIN_BLOCKS_MAX},
+                            &(struct atelier_block){0});
+        world_run(chain->bed->w, 500);
+        assert_int_equal(watched_status, garbled ? MK_EPROTOCOL : MK_ESTALE);
+    }
+    tally_watcher_stop(&w);
+    chain_close(chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -331,6 +385,8 @@ int main(void)
         rules_test(a_majority_agrees_on_the_payload_of_this_block),
         rules_test(a_signature_counts_when_a_majority_has_checked_it),
         rules_test(cheat_31_the_executor_keeps_what_runs_and_pays),
+        rules_test(the_bounds_on_gas_are_those_of_the_fork),
+        cmocka_unit_test(a_head_that_is_no_number_is_the_nodes_failure),
         rules_test(cheats_34_35_only_the_proposer_in_turn_takes_a_block),
         rules_test(cheats_36_37_a_block_is_divided_and_signed_once),
     };

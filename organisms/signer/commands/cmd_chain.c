@@ -33,9 +33,10 @@ int signer_session_horizon(struct signer_session *s, struct signer_moment *ret)
     int rv = chain_ask(s, &v, &fault);
 
     if (rv == 0)
-        *ret = signer_chain_horizon(v.chain.some ? &v.chain.v
-                                                 : signer_chain_builtin(&s->key.content.chain.v),
-                                    mk_bond_time(s->bond).ms);
+        *ret = signer_chain_horizon(
+            v.chain.some ? &v.chain.v
+                         : signer_chain_builtin(&s->key.content.chain.v, SIGNER_REVISION_NEWEST),
+            mk_bond_time(s->bond).ms);
     return coa_tool_fail(s->tool, rv, &fault);
 }
 
@@ -92,7 +93,7 @@ static int chain_read_fork(struct coa_tool *t, struct signer_chain *io, const ch
     if (rest.p == NULL || web_unhex(&version, hex, &t->arena) != 0 ||
         mk_decode(&fork.version, &signer_b4_type, version, NULL, NULL) != 0 ||
         mk_str_u64(&fork.epoch, rest, UINT64_MAX) != 0)
-        return coa_tool_misuse(t, "--fork takes NAME:VERSION:EPOCH, as gloas:0x07000000:500000");
+        return coa_tool_misuse(t, "--fork takes NAME:VERSION:EPOCH, as gloas:0x07000000:505600");
     signer_chain_put_fork(io, fork, &t->arena);
     return 0;
 }

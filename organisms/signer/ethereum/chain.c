@@ -15,56 +15,50 @@ static const char *const chain_forms[SIGNER_FORM_UNKNOWN] = {
 
 /* --- the public networks ---------------------------------------------------------------------- */
 
-/* Machines judge by these rows, so they are rules of revision 1, and only a revision may change
- * one. A later fork comes by an order. */
-#define CHAIN_FORK(name, version, epoch)                                                \
-    {MK_STR_INIT(name),                                                                 \
-     {{(version) >> 24, (version) >> 16 & 255, (version) >> 8 & 255, (version) & 255}}, \
-     epoch}
-#define CHAIN_FORKS(genesis, first, step, altair, bellatrix, capella, deneb, electra, fulu)   \
-    {(const struct signer_fork[]){CHAIN_FORK("phase0", genesis, 0),                           \
-                                  CHAIN_FORK("altair", first, altair),                        \
-                                  CHAIN_FORK("bellatrix", (first) + (step), bellatrix),       \
-                                  CHAIN_FORK("capella", (first) + 2 * (step), capella),       \
-                                  CHAIN_FORK("deneb", (first) + 3 * (step), deneb),           \
-                                  CHAIN_FORK("electra", (first) + 4 * (step), electra),       \
-                                  CHAIN_FORK("fulu", (first) + 5 * (step), fulu),             \
-                                  CHAIN_FORK("gloas", (first) + 6 * (step), SIGNER_UNDATED)}, \
-     SIGNER_FORM_UNKNOWN}
+/* Machines judge by these rows, so only a revision may change one, and a log replays by the rows of
+ * its time. An order can add a later fork, or move Gloas. */
 
-static const struct {
+/* The revision that has dated each fork. */
+enum {
+    CHAIN_SINCE_phase0 = 1,
+    CHAIN_SINCE_altair = 1,
+    CHAIN_SINCE_bellatrix = 1,
+    CHAIN_SINCE_capella = 1,
+    CHAIN_SINCE_deneb = 1,
+    CHAIN_SINCE_electra = 1,
+    CHAIN_SINCE_fulu = 1,
+    CHAIN_SINCE_gloas = SIGNER_REVISION_GLOAS,
+};
+#define CHAIN_FORK_AT(revision, name, version, epoch) \
+    {MK_STR_INIT(#name),                              \
+     {CHAINS_VERSION(version)},                       \
+     CHAIN_SINCE_##name <= (revision) ? (epoch) : SIGNER_UNDATED},
+#define CHAIN_FIRST_FORK(...) CHAIN_FORK_AT(1, __VA_ARGS__)
+#define CHAIN_GLOAS_FORK(...) CHAIN_FORK_AT(SIGNER_REVISION_GLOAS, __VA_ARGS__)
+#define CHAIN_ROW(id, root, time, slot_s, slots, forks) \
+    {root,                                              \
+     {time,                                             \
+      slot_s,                                           \
+      slots,                                            \
+      CHAIN_COMMITTEES_MAX,                             \
+      {(const struct signer_fork[]){forks}, SIGNER_FORM_UNKNOWN}}},
+
+struct chain_network {
     const char *root;
     struct signer_chain chain;
-} chain_networks[] = {
-    /* mainnet */
-    {"4b363db94e286120d76eb905340fdd4e54bfe9f06bf33ff6cf5ad27f511bfe95",
-     {1606824023, 12, 32, 64,
-      CHAIN_FORKS(0u, 0x01000000u, 1u << 24, 74240, 144896, 194048, 269568, 364032, 411392)}},
-    /* Sepolia */
-    {"d8ea171f3c94aea21ebc42a1ed61052acf3f9209c00e4efbaaddac09ed9b8078",
-     {1655733600, 12, 32, 64,
-      CHAIN_FORKS(0x90000069u, 0x90000070u, 1u, 50, 100, 56832, 132608, 222464, 272640)}},
-    /* Hoodi */
-    {"212f13fc4df078b6cb7db228f1c8307566dcecf900867401a92023d7ba99cb5f",
-     {1742213400, 12, 32, 64,
-      CHAIN_FORKS(0x10000910u, 0x20000910u, 1u << 28, 0, 0, 0, 0, 2048, 50688)}},
-    /* Gnosis */
-    {"f5dcb5564e829aab27264b9becd5dfaa017085611224cb3036f573368dbb9d47",
-     {1638993340, 5, 16, 64,
-      CHAIN_FORKS(0x64u, 0x01000064u, 1u << 24, 512, 385536, 648704, 889856, 1337856, 1714688)}},
-    /* Chiado */
-    {"9d642dac73058fbf39c0ae41ab1e34e4d889043cb199851ded7095bc99eb4c1e",
-     {1665396300, 5, 16, 64,
-      CHAIN_FORKS(0x6fu, 0x0100006fu, 1u << 24, 90, 180, 244224, 516608, 948224, 1353216)}},
 };
+static const struct chain_network chain_first[] = {CHAINS_PUBLIC(CHAIN_ROW, CHAIN_FIRST_FORK)};
+static const struct chain_network chain_gloas[] = {CHAINS_PUBLIC(CHAIN_ROW, CHAIN_GLOAS_FORK)};
 
-const struct signer_chain *signer_chain_builtin(const struct mk_id *root)
+const struct signer_chain *signer_chain_builtin(const struct mk_id *root, unsigned revision)
 {
+    const struct chain_network *rows =
+        revision >= SIGNER_REVISION_GLOAS ? chain_gloas : chain_first;
     const char *hex = MK_HEX(root);
 
-    for (size_t i = 0; i < sizeof chain_networks / sizeof *chain_networks; i++)
-        if (strcmp(chain_networks[i].root, hex) == 0)
-            return &chain_networks[i].chain;
+    for (size_t i = 0; i < MK_COUNT(chain_first); i++)
+        if (strcmp(rows[i].root, hex) == 0)
+            return &rows[i].chain;
     return NULL;
 }
 
@@ -163,7 +157,8 @@ const char *signer_chain_check(const struct signer_chain *c)
 
 const char *signer_chain_check_for(const struct signer_chain *c, const struct mk_id *root)
 {
-    const struct signer_chain *known = signer_chain_builtin(root);
+    /* The later forks had not begun everywhere when they were built in, and a date may move. */
+    const struct signer_chain *known = signer_chain_builtin(root, 1);
     const char *rule = signer_chain_check(c);
 
     if (rule != NULL || known == NULL)
@@ -202,7 +197,7 @@ static void chain_read_preset(struct web_reader *j, struct signer_chain *io)
 int signer_chain_parse(struct signer_chain *ret, struct mk_bytes json, const struct mk_id *root,
                        struct mk_arena *a, struct mk_fault *reterr)
 {
-    const struct signer_chain *known = signer_chain_builtin(root);
+    const struct signer_chain *known = signer_chain_builtin(root, SIGNER_REVISION_NEWEST);
     struct signer_chain c = {0};
     struct mk_id stated = {{0}};
     struct web_reader j;

@@ -3,6 +3,7 @@
 #ifndef ORGANISMS_SIGNER_ETH2_H
 #define ORGANISMS_SIGNER_ETH2_H
 
+#include "chains/public.h"
 #include "chains/ssz.h"
 
 #define SIGNER_ETH2_KEY_LEN 48u
@@ -48,7 +49,7 @@ uint32_t signer_duty_domain(const struct signer_duty *d);
 /** Is its domain one of Gloas, which revision 0 refuses? */
 bool signer_duty_is_gloas(const struct signer_duty *d);
 /** NULL, or the rule against it. */
-const char *signer_duty_check(const struct signer_duty *d, const struct mk_id *chain);
+[[nodiscard]] const char *signer_duty_check(const struct signer_duty *d, const struct mk_id *chain);
 struct mk_id signer_duty_root(const struct signer_duty *d);
 
 /* --- SSZ -------------------------------------------------------------------------------------- */
@@ -82,8 +83,10 @@ void signer_guard_raise(struct signer_guard *g, const struct signer_maxima *to);
 /* --- the chain (chain.c) ---------------------------------------------------------------------- */
 
 #define SIGNER_FORKS_MAX 64u
-#define SIGNER_UNDATED UINT64_MAX /* the epoch of a fork whose version alone is known */
-#define SIGNER_AHEAD_EPOCHS 2u    /* how far a block or a vote may be from the present epoch */
+#define SIGNER_REVISION_GLOAS 3u /* from which the public networks have its epoch */
+#define SIGNER_REVISION_NEWEST SIGNER_REVISION_GLOAS
+#define SIGNER_UNDATED CHAINS_UNDATED
+#define SIGNER_AHEAD_EPOCHS 2u /* how far a block or a vote may be from the present epoch */
 #define SIGNER_FORK_RULE                                                                      \
     "fork: the chain has another version at that epoch; add a new fork by `coalition signer " \
     "chain`"
@@ -121,12 +124,13 @@ enum signer_form {
 };
 enum signer_form signer_form_named(struct mk_str name);
 
-/** The public network with this genesis_validators_root, or NULL. */
-const struct signer_chain *signer_chain_builtin(const struct mk_id *root);
+/** The public network with this genesis_validators_root as a revision knows it, or NULL. */
+const struct signer_chain *signer_chain_builtin(const struct mk_id *root, unsigned revision);
 /** NULL, or the rule that it breaks. The functions below need a chain that breaks none. */
-const char *signer_chain_check(const struct signer_chain *c);
-/** The same, and it must not contradict the past of the public network with that root. */
-const char *signer_chain_check_for(const struct signer_chain *c, const struct mk_id *root);
+[[nodiscard]] const char *signer_chain_check(const struct signer_chain *c);
+/** The same, and it must not contradict the public network with that root up to Fulu. */
+[[nodiscard]] const char *signer_chain_check_for(const struct signer_chain *c,
+                                                 const struct mk_id *root);
 /** Adds a fork in its place, instead of one with its name. The list is then lent from a. */
 void signer_chain_put_fork(struct signer_chain *io, struct signer_fork fork, struct mk_arena *a);
 struct signer_moment signer_chain_now(const struct signer_chain *c, uint64_t now_ms);
@@ -195,20 +199,21 @@ const char *signer_duty_judge(struct mk_id *ret_root, struct signer_guard *g,
 /** The body of a signing request. genesis_fork (may be NULL) counts where the chain lacks phase0.
  * *ret_guess is NULL, or says why the duty may not be the one that was meant: do not sign it then.
  */
-int signer_duty_parse(struct signer_duty *ret, const char **ret_guess, struct mk_bytes json,
-                      const struct signer_context *c, const struct signer_b4 *genesis_fork,
-                      struct mk_fault *reterr);
+[[nodiscard]] int signer_duty_parse(struct signer_duty *ret, const char **ret_guess,
+                                    struct mk_bytes json, const struct signer_context *c,
+                                    const struct signer_b4 *genesis_fork, struct mk_fault *reterr);
 /** A chain file (README.md), lent from a. MK_EREFUSED: it is of another chain. */
-int signer_chain_parse(struct signer_chain *ret, struct mk_bytes json, const struct mk_id *root,
-                       struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int signer_chain_parse(struct signer_chain *ret, struct mk_bytes json,
+                                     const struct mk_id *root, struct mk_arena *a,
+                                     struct mk_fault *reterr);
 /** The maxima of all entries of a key. MK_EREFUSED: it is of another chain, or lacks that key. */
-int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
-                             const struct mk_id *chain, struct mk_bytes key,
-                             struct mk_fault *reterr);
+[[nodiscard]] int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
+                                           const struct mk_id *chain, struct mk_bytes key,
+                                           struct mk_fault *reterr);
 /** The same entries, divided at a horizon. */
-int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
-                         const struct mk_id *chain, struct mk_bytes key,
-                         struct signer_moment horizon, struct mk_fault *reterr);
+[[nodiscard]] int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
+                                       const struct mk_id *chain, struct mk_bytes key,
+                                       struct signer_moment horizon, struct mk_fault *reterr);
 struct signer_interchange_counts {
     size_t blocks, votes; /* records of the keys that were asked for */
     size_t unknown;       /* entries of other keys */
@@ -216,10 +221,11 @@ struct signer_interchange_counts {
 struct signer_json;
 /** The same for n keys, which are joined and sorted; ret and ret_listed have room for each. The
  * file must list one of them. The stream is read to its end, and freed. */
-int signer_histories_parse(struct signer_history *ret, bool *ret_listed,
-                           struct signer_interchange_counts *ret_counts, struct signer_json *json,
-                           const struct mk_id *chain, struct mk_bytes keys, size_t n,
-                           struct signer_moment horizon, struct mk_fault *reterr);
+[[nodiscard]] int signer_histories_parse(struct signer_history *ret, bool *ret_listed,
+                                         struct signer_interchange_counts *ret_counts,
+                                         struct signer_json *json, const struct mk_id *chain,
+                                         struct mk_bytes keys, size_t n,
+                                         struct signer_moment horizon, struct mk_fault *reterr);
 /** Of n keys, which are joined; and of one. */
 void signer_interchange_print_all(struct mk_buf *out, const struct signer_maxima *m,
                                   const struct mk_id *chain, struct mk_bytes keys, size_t n);
@@ -234,10 +240,10 @@ struct signer_keystore {
     struct mk_bytes salt;
     uint8_t checksum[32], iv[16], encrypted[32];
 };
-int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json, struct mk_arena *a,
-                          struct mk_fault *reterr);
+[[nodiscard]] int signer_keystore_parse(struct signer_keystore *ret, struct mk_bytes json,
+                                        struct mk_arena *a, struct mk_fault *reterr);
 /** The secret, big-endian. The password must be valid UTF-8. MK_EREFUSED: it is wrong. */
-int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32], struct mk_bytes password,
-                         struct mk_fault *reterr);
+[[nodiscard]] int signer_keystore_open(const struct signer_keystore *k, uint8_t ret[32],
+                                       struct mk_bytes password, struct mk_fault *reterr);
 
 #endif

@@ -290,13 +290,14 @@ static int http_add(struct coa_tool *t, struct server *server, const char *path)
         return status;
     if (s->key.type == SIGNER_ETH2)
         signer_pool_add(server->pool, client);
-    server->signers[server->n++] = (struct served){client,
-                                                   &s->key,
-                                                   http_chain_hash(&s->key),
-                                                   server,
-                                                   signer_chain_builtin(&s->key.content.chain.v),
-                                                   .poll.cb = signer_http_poll,
-                                                   .rest.cb = http_rest};
+    server->signers[server->n++] =
+        (struct served){client,
+                        &s->key,
+                        http_chain_hash(&s->key),
+                        server,
+                        signer_chain_builtin(&s->key.content.chain.v, SIGNER_REVISION_NEWEST),
+                        .poll.cb = signer_http_poll,
+                        .rest.cb = http_rest};
     return 0;
 }
 

@@ -51,7 +51,9 @@ struct signer_context signer_context_of(const struct signer_machine *m)
     const struct mk_id *root = &m->key.content.chain.v;
 
     return (struct signer_context){
-        root, o != NULL && o->chain.some ? &o->chain.v : signer_chain_builtin(root),
+        root,
+        o != NULL && o->chain.some ? &o->chain.v
+                                   : signer_chain_builtin(root, m->base.machine.revision),
         m->state.time_ms, o != NULL && o->freed.some ? &o->freed.v : NULL};
 }
 
@@ -449,7 +451,7 @@ static const struct mk_machine_ops machine_ops = {
     .waits_for = machine_waits_for,
     .free = machine_free,
     /* Revision 1 gave an operator a share of the providers, and a validator its chain and table. */
-    .revision = 2,
+    .revision = SIGNER_REVISION_NEWEST,
     .baseline = 2,
     .revised = machine_revised,
     .caps = machine_caps,

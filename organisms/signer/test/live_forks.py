@@ -52,11 +52,20 @@ def history(folder, v, chain, slots=(), votes=()):
 
 
 def mainnet(folder):
-    """on mainnet an exit has Capella's version, the future is refused, and an order adds a fork"""
+    """mainnet has Gloas' epoch, exits have Capella's version, the future is refused, and orders move and add forks"""
     fulu, gloas, later = (fork_info(MAINNET, fork) for fork in ('fulu', 'gloas', 8))
     slot = int(time.time() - 1606824023) // 12
     epoch = slot // 32
     with validator(folder, MAINNET) as v:
+        begins = 505600 * 32
+        until(lambda: facts(*v.order('chain'))['forks'][-1]['epoch'] == 505600, 'the revision that dates Gloas')
+        until(lambda: v.ask(selection(fulu, begins))[0] == 400, "the end of Fulu's version")
+        v.expect(200, selection(fulu, begins - 1))
+        v.expect(200, selection(gloas, begins))
+        v.expect(400, selection(gloas, begins - 1), 'fork')
+
+        # The rest needs a present in Fulu, on whichever day it runs.
+        facts(*v.order('chain', '--fork', f'gloas:{version("gloas")}:{epoch + 10}'))
         assert v.expect(200, leaving(fulu)) == v.expect(200, with_exit_root(leaving(fulu), MAINNET))
         v.expect(412, block(fulu, slot + 5 * 32), 'future')
         v.expect(412, vote(fulu, epoch, epoch + 5), 'future')
@@ -68,7 +77,7 @@ def mainnet(folder):
         v.expect(400, block(fulu, slot, 'HEZE'), 'version')
         v.expect(400, aggregate(fulu, slot, 'GLOAS'), 'version')
         v.expect(400, {'type': 'DEPOSIT', 'deposit': {'genesis_fork_version': version(9)}}, 'another chain')
-        v.expect(200, selection(gloas, slot))
+        v.expect(400, selection(gloas, slot), 'fork')
 
         refused(1, 'cannot change', *v.order('chain', '--fork', f'fulu:{version("fulu")}:{epoch}'))
         refused(2, 'NAME:VERSION:EPOCH', *v.order('chain', '--fork', 'gloas'))

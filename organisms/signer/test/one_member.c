@@ -16,7 +16,8 @@
 static void await_revision(void)
 {
     for (unsigned i = 1; i <= bed.n; i++) {
-        BED_AWAIT(bed_machine(i)->base.machine.revision == 2 && bed_machine(i)->state.time_ms > 0);
+        BED_AWAIT(bed_machine(i)->base.machine.revision == SIGNER_REVISION_NEWEST &&
+                  bed_machine(i)->state.time_ms > 0);
     }
 }
 

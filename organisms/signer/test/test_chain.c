@@ -4,6 +4,8 @@
 
 #include "signer/ethereum/eth2.h"
 
+#include <mosaik/values.h>
+
 #define CHAIN_SEEDS 400u
 #define CHAIN_STEPS 200u
 #define CHAIN_EPOCH_SLOTS 2u
@@ -121,10 +123,58 @@ static void test_freeing_never_lets_a_slashable_duty_through(void **state)
     assert_true(refused > 0 && below_the_lock[0] > 0 && below_the_lock[1] > 0);
 }
 
+/* Stored logs replay by these rows. A change of chains/public.h needs a new revision. */
+static void test_each_revision_keeps_its_public_networks(void **)
+{
+    static const struct {
+        const char *root;
+        uint64_t gloas;
+        const char *first_rows; /* their hash, as release 0.7.0 has them */
+    } networks[] = {
+        {"4b363db94e286120d76eb905340fdd4e54bfe9f06bf33ff6cf5ad27f511bfe95", 505600,
+         "07cf7911657fbffe349dab350a2100d6a67942cd9647e4c579879340e9704e71"},
+        {"d8ea171f3c94aea21ebc42a1ed61052acf3f9209c00e4efbaaddac09ed9b8078", 353024,
+         "7a5c898c1cbc0d87517e8a95241e883da6377e8c82a964bc69b9d4072a46d232"},
+        {"212f13fc4df078b6cb7db228f1c8307566dcecf900867401a92023d7ba99cb5f", 143616,
+         "3b79c70475f928c522d8b92a4f718cbf5599feeac7da0d0a32393794d4ef7166"},
+        {"f5dcb5564e829aab27264b9becd5dfaa017085611224cb3036f573368dbb9d47", SIGNER_UNDATED,
+         "711de86485b0b93830f3a41e2ea4112c5ad46bc6719118c24c9523136b7db7a8"},
+        {"9d642dac73058fbf39c0ae41ab1e34e4d889043cb199851ded7095bc99eb4c1e", SIGNER_UNDATED,
+         "2e94af159eda0ebc18f632e04110c3295f17642447980b04df4f20f901133daf"},
+    };
+
+    for (size_t i = 0; i < MK_COUNT(networks); i++) {
+        const uint64_t epoch = networks[i].gloas;
+        const struct signer_chain *before, *after;
+        struct signer_b4 fulu, gloas;
+        struct mk_id root, hash;
+
+        assert_int_equal(mk_id_unhex(&root, mk_str_of(networks[i].root)), 0);
+        before = signer_chain_builtin(&root, SIGNER_REVISION_GLOAS - 1);
+        after = signer_chain_builtin(&root, SIGNER_REVISION_GLOAS);
+        hash = mk_hash_value("", NULL, &signer_chain_type, before);
+        assert_string_equal(MK_HEX(&hash), networks[i].first_rows);
+        assert_int_equal(after->forks.v[SIGNER_FORM_GLOAS].epoch, epoch);
+        assert_null(signer_chain_check_for(before, &root));
+        assert_null(signer_chain_check_for(after, &root));
+        if (epoch == SIGNER_UNDATED)
+            continue;
+        fulu = after->forks.v[SIGNER_FORM_FULU].version;
+        gloas = after->forks.v[SIGNER_FORM_GLOAS].version;
+        assert_true(signer_version_fits(before, fulu, epoch) &&
+                    signer_version_fits(before, gloas, epoch - 1));
+        assert_true(signer_version_fits(after, fulu, epoch - 1) &&
+                    signer_version_fits(after, gloas, epoch));
+        assert_false(signer_version_fits(after, fulu, epoch) ||
+                     signer_version_fits(after, gloas, epoch - 1));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_freeing_never_lets_a_slashable_duty_through)};
+        cmocka_unit_test(test_freeing_never_lets_a_slashable_duty_through),
+        cmocka_unit_test(test_each_revision_keeps_its_public_networks)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
