@@ -14,6 +14,8 @@ add_project_arguments(cc.get_supported_arguments(
   '-fno-strict-aliasing', '-fvisibility=hidden',
   # GCC's `= {0}` otherwise clears only the first member of a union.
   '-fzero-init-padding-bits=unions',
+  # Turns on MK_NODISCARD (mosaik/bytes.h), which is off for users' programs.
+  '-DMK_CHECK_RESULTS',
   # Lets the linker drop what coalition-run, which runs as root, never calls.
   '-ffunction-sections', '-fdata-sections',
   # Replicas on different processors must round alike.

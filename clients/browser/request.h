@@ -71,16 +71,19 @@ int browser_find_component(struct browser_request *r, const json_t *json);
 /** The same, and sets r->surface. */
 int browser_find_surface(struct browser_request *r, const json_t *json);
 /** Reads a field that is true, false or absent. */
-int browser_read_flag(struct browser_request *r, bool *ret, const json_t *json, const char *name);
+[[nodiscard]] int browser_read_flag(struct browser_request *r, bool *ret, const json_t *json,
+                                    const char *name);
 /** A value's JSON text, lent from r; empty for NULL. */
 struct mk_str browser_text_of(struct browser_request *r, const json_t *value);
 /** The encoding of the field `key`, lent from r. */
-int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const struct mk_type *t,
-                     const json_t *json);
+[[nodiscard]] int browser_read_key(struct browser_request *r, struct mk_bytes *ret,
+                                   const struct mk_type *t, const json_t *json);
 /** The text of the field `prefix`, lent from r; empty if there is none. */
-int browser_read_prefix(struct browser_request *r, struct mk_bytes *ret, const json_t *json);
+[[nodiscard]] int browser_read_prefix(struct browser_request *r, struct mk_bytes *ret,
+                                      const json_t *json);
 /** Narrows *io by the fields `prefix`, `from`, `after`, `through` and `before`. Lent from r. */
-int browser_read_bounds(struct browser_request *r, struct mk_range *io, const json_t *json);
+[[nodiscard]] int browser_read_bounds(struct browser_request *r, struct mk_range *io,
+                                      const json_t *json);
 /** Appends `"name":VALUE,` of an encoded value. */
 int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,
                       const struct mk_type *t, struct mk_bytes encoded);

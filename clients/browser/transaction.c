@@ -123,7 +123,7 @@ static int transaction_read_change(struct browser_transaction *d, const json_t *
     }
     d->follows = true;
     d->change.versions = (struct mk_read_versions){v, n};
-    (void)web_get_u64(&d->change.after_entry, change, "entry");
+    (void)web_get_u64(&d->change.after_entry, change, "entry"); /* it is optional */
     d->waits_ns = browser_now(r) + wait_ms * MK_MS;
     r->deadline_ns += wait_ms * MK_MS;
     return 0;

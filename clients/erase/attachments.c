@@ -138,6 +138,7 @@ static int attachments_read(struct import_session *s, struct attachments_file *i
                          ? "it is private, and this agent has no key for it"
                          : import_session_refusal(s);
         io->in_name |= erase_secret_find(secret, mk_str_bytes(web_get_str(s->value, "name"))).n > 0;
+        /* The gateway has encoded it. */
         (void)mk_base64_get(&io->content, web_get_str(s->value, "bytes"));
     } while (web_has(s->value, "next") && web_get_number(s->value, "next") == io->content.n);
     if (io->hidden == NULL && attachments_is_packed(mk_buf_bytes(&io->content)))

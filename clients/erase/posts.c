@@ -69,7 +69,7 @@ int erase_find_in_messages(struct import_session *s, json_t *io_findings,
             const json_t *row = json_array_get(rows, i);
 
             mk_buf_clear(&text);
-            (void)mk_base64_get(&text, web_get_str(row, "text"));
+            (void)mk_base64_get(&text, web_get_str(row, "text")); /* the gateway has encoded it */
             if (secret == NULL || erase_secret_find(secret, mk_buf_bytes(&text)).n > 0)
                 posts_add_message(io_findings, row);
             if (secret == NULL)
@@ -145,7 +145,7 @@ static bool posts_key_has(const struct erase_secret *secret, const char *base64)
     struct mk_buf key = {0};
     bool has;
 
-    (void)mk_base64_get(&key, mk_str_of(base64));
+    (void)mk_base64_get(&key, mk_str_of(base64)); /* the gateway has encoded it */
     has = secret != NULL && erase_secret_find(secret, mk_buf_bytes(&key)).n > 0;
     mk_buf_done(&key);
     return has;
@@ -159,7 +159,7 @@ static void posts_search_version(struct note_finder *f, json_t *row)
     if (web_get_number(row, "version") != f->version)
         mk_buf_clear(&f->text);
     f->version = web_get_number(row, "version");
-    (void)mk_base64_get(&f->text, web_get_str(row, "text"));
+    (void)mk_base64_get(&f->text, web_get_str(row, "text")); /* the gateway has encoded it */
     if (f->text.n < web_get_number(row, "bytes"))
         return;
     found = f->secret == NULL ? !json_is_true(json_object_get(row, "erased"))
@@ -181,7 +181,7 @@ static json_t *posts_subject(const char *base64, bool has_secret)
     bool plain;
     json_t *subject;
 
-    (void)mk_base64_get(&key, mk_str_of(base64));
+    (void)mk_base64_get(&key, mk_str_of(base64)); /* the gateway has encoded it */
     plain = !has_secret && key.n > 0 && key.n <= POSTS_KEY_SHOWN;
     for (size_t i = 0; plain && i < key.n; i++)
         plain = key.p[i] >= ' ' && key.p[i] <= '~';

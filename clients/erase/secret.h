@@ -14,7 +14,7 @@ struct erase_secret {
 
 /** Reads it from a hidden prompt, or else all of standard input, without the white space around it.
  * Returns an exit status. *ret starts zeroed, and needs erase_secret_done() in any case. */
-int erase_secret_read(struct erase_secret *ret, struct coa_tool *t);
+[[nodiscard]] int erase_secret_read(struct erase_secret *ret, struct coa_tool *t);
 void erase_secret_done(struct erase_secret *s);
 /** The first occurrence of either form; lent from text. Its length is 0 if there is none. */
 struct mk_bytes erase_secret_find(const struct erase_secret *s, struct mk_bytes text);

@@ -15,8 +15,8 @@ struct mk_proposal_record access_kind_sign(const struct mk_id *deployment,
                                            const struct mk_key *proposer, uint64_t now_ms,
                                            struct mk_arena *a);
 /** *ret is lent from a. MK_EMALFORMED, also for another kind. */
-int access_kind_read(struct mk_access_change *ret, const struct mk_proposal_header *h,
-                     struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int access_kind_read(struct mk_access_change *ret, const struct mk_proposal_header *h,
+                                   struct mk_arena *a, struct mk_fault *reterr);
 /** Appends words such as "admit 2 writers in pledges". */
 void access_kind_put_summary(struct mk_buf *out, const struct mk_access_change *c,
                              const char *component);

@@ -59,8 +59,9 @@ extern const struct coa_service ticket_issuer_service;
 /** Sets start->settings, from the component's file or table or else the defaults, and
  * start->folder. Lent from arena. config: the node file. MK_EMALFORMED, MK_EINVALID with the place.
  */
-int load_settings(struct host_io *io, struct coa_start *start, const struct coa_service *service,
-                  const char *config, const struct coa_node_component *c, struct mk_arena *arena,
-                  struct mk_fault *fault);
+[[nodiscard]] int load_settings(struct host_io *io, struct coa_start *start,
+                                const struct coa_service *service, const char *config,
+                                const struct coa_node_component *c, struct mk_arena *arena,
+                                struct mk_fault *fault);
 
 #endif

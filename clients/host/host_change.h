@@ -34,8 +34,8 @@ struct change {
     struct mk_arena arena;
 };
 /** End with mk_arena_done(), also after a failure. */
-int change_read(struct change *ret, const struct proposal_site *s,
-                const struct mk_proposal_header *h, struct mk_fault *reterr);
+[[nodiscard]] int change_read(struct change *ret, const struct proposal_site *s,
+                              const struct mk_proposal_header *h, struct mk_fault *reterr);
 bool change_has_newcomer(const struct change *c);
 /** proposal_site_label() of its i-th committee. */
 const char *change_label(const struct change *c, size_t i);

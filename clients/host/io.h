@@ -38,16 +38,17 @@ struct host_io {
 };
 
 /** Appends a file; fails as the loader does. */
-int io_read(struct host_io *io, const char *path, struct mk_buf *out, struct mk_fault *reterr);
+[[nodiscard]] int io_read(struct host_io *io, const char *path, struct mk_buf *out,
+                          struct mk_fault *reterr);
 /** The same, lent from a. Every error is MK_EINVALID. */
-int io_load(struct host_io *io, struct mk_arena *a, const char *path, struct mk_bytes *ret,
-            struct mk_fault *reterr);
+[[nodiscard]] int io_load(struct host_io *io, struct mk_arena *a, const char *path,
+                          struct mk_bytes *ret, struct mk_fault *reterr);
 /** Reads and parses. The caller reports the warnings. */
-int io_load_organism(struct host_io *io, struct coa_organism_file *ret, const char *path,
-                     struct mk_fault *reterr);
+[[nodiscard]] int io_load_organism(struct host_io *io, struct coa_organism_file *ret,
+                                   const char *path, struct mk_fault *reterr);
 /** As mk_files_write(), but never over a secret. */
-int io_write(struct host_io *io, const char *path, struct mk_bytes content,
-             struct mk_fault *reterr);
+[[nodiscard]] int io_write(struct host_io *io, const char *path, struct mk_bytes content,
+                           struct mk_fault *reterr);
 bool io_has(struct host_io *io, const char *path);
 /** The folder that contains a file; lent from a. */
 const char *io_folder_of(struct mk_arena *a, const char *file);

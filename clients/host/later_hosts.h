@@ -11,14 +11,15 @@
 
 /** dir: the node's directory. A missing file has no contacts. Lent from a. MK_EMALFORMED with the
  * line; MK_EIO. */
-int later_hosts_read(struct host_io *io, struct coa_contacts *ret, const char *dir,
-                     struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int later_hosts_read(struct host_io *io, struct coa_contacts *ret, const char *dir,
+                                   struct mk_arena *a, struct mk_fault *reterr);
 /** Adds a line, durably, in place of those with the same peer or the same name. Call it only for a
  * host that the owner or a quorum has agreed to. It writes nothing if the line is there. Fails as
  * later_hosts_read() and io_write() do. */
 int later_hosts_put(struct host_io *io, const char *dir, const struct coa_contact *host,
                     struct mk_fault *reterr);
 /** Removes a byte order mark from a file of contacts. MK_EMALFORMED if it is UTF-16. */
-int later_hosts_decode(struct mk_str *io_text, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int later_hosts_decode(struct mk_str *io_text, const char *path,
+                                     struct mk_fault *reterr);
 
 #endif

@@ -145,6 +145,7 @@ static struct mk_id outline_state(struct host_io *io, const char *config,
     const char *folder;
     struct mk_id hash;
 
+    /* The file may be missing. */
     (void)io_read(io, mk_files_beside(&arena, config, MK_STR(LATER_HOSTS_FILE)), &state, NULL);
     for (size_t i = 0; i < others.n; i++)
         mk_buf_printf(&state, "\n%.*s %s", (int)others.v[i].name.n, others.v[i].name.p,

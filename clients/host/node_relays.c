@@ -11,7 +11,7 @@ struct coa_contacts node_relays_read(struct host_io *io, const char *path, struc
     struct mk_buf text = {0};
 
     if (io_has(io, path))
-        (void)io_read(io, path, &text, NULL);
+        (void)io_read(io, path, &text, NULL); /* an unreadable file names no relay */
     for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;)
         (void)coa_relays_add(&all, mk_str_trim(mk_str_cut(&rest, '\n')), a, NULL);
     mk_buf_done(&text);

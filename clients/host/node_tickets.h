@@ -16,8 +16,8 @@ struct node_tickets {
 };
 
 /** One ticket for each file, lent from the arena. MK_EINVALID, or as mk_tickets_fit(). */
-int node_tickets_read(struct node_tickets *t, const struct mk_bytes **ret, struct mk_arena *arena,
-                      struct mk_fault *reterr);
+[[nodiscard]] int node_tickets_read(struct node_tickets *t, const struct mk_bytes **ret,
+                                    struct mk_arena *arena, struct mk_fault *reterr);
 /** Makes the network show all of the new tickets, or else keep all of the old ones. It logs which.
  */
 void node_tickets_reload(struct node_tickets *t, struct mk_network *net);

@@ -44,8 +44,8 @@ struct present {
 /** config: a node file; borrowed. MK_EINVALID: it is none. If another file cannot be read, it
  * returns that error, and still lists all the rest. Always end with present_done(), until which
  * everything is lent. */
-int present_load(struct host_io *io, struct present *ret, const char *config,
-                 struct mk_fault *reterr);
+[[nodiscard]] int present_load(struct host_io *io, struct present *ret, const char *config,
+                               struct mk_fault *reterr);
 /** The same, if p is zero but for its generations. path is for the message. */
 int present_complete(struct present *p, const char *path, struct mk_fault *reterr);
 void present_done(struct present *p);

@@ -36,7 +36,7 @@ const struct present *proposal_site_present(const struct proposal_site *s)
 
     if (f->read_ns == 0 || mk_now(s->loop) >= f->read_ns + KINDS_FILES_NS) {
         present_done(&f->present);
-        present_load(s->io, &f->present, s->config, NULL); /* it lists whatever it can read */
+        (void)present_load(s->io, &f->present, s->config, NULL); /* it lists whatever it can read */
         f->read_ns = mk_max(mk_now(s->loop), 1);
     }
     return &f->present;

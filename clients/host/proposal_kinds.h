@@ -50,8 +50,9 @@ void proposal_site_finish(const struct proposal_site *s, const struct mk_proposa
 const struct present *proposal_site_present(const struct proposal_site *s);
 /** MK_ESTALE if h names an epoch that the node has not reached. Consent to such a proposal could
  * undo the changes of hosts that come before that epoch. */
-int proposal_site_check_epochs(const struct proposal_site *s, const struct mk_proposal_header *h,
-                               struct mk_fault *reterr);
+[[nodiscard]] int proposal_site_check_epochs(const struct proposal_site *s,
+                                             const struct mk_proposal_header *h,
+                                             struct mk_fault *reterr);
 /** A host's name, or else the start of its key; lent from a. */
 const char *proposal_site_name(const struct proposal_site *s, const struct mk_peer *peer,
                                struct mk_arena *a);

@@ -308,7 +308,8 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
     struct mk_bytes ticket = {0};
     struct mk_claims claims;
 
-    io_load(r->io, arena, mk_files_beside(arena, r->config, path), &ticket, NULL);
+    /* An unreadable file is a ticket without claims. */
+    (void)io_load(r->io, arena, mk_files_beside(arena, r->config, path), &ticket, NULL);
     if (mk_ticket_claims(&claims, ticket) && mk_peer_eq(&claims.sub, r->peer))
         c.need = releases_need(r, &claims.aud);
     else if (!stated)

@@ -22,8 +22,8 @@ bool service_needs_every_host(const struct coa_organism_file *organism);
 int service_before_change(struct mk_buf *out, const struct service_change *c,
                           struct mk_fault *reterr);
 /** On the host that joins, whose settings are in that file. MK_EREFUSED: it lacks a secret. */
-int service_check_newcomer(struct mk_env *e, const char *settings, const struct service_change *c,
-                           struct mk_fault *reterr);
+[[nodiscard]] int service_check_newcomer(struct mk_env *e, const char *settings,
+                                         const struct service_change *c, struct mk_fault *reterr);
 /** Has the service of that node's member done its part? c->roster is not read. MK_ESTALE: not yet,
  * with what it waits for. */
 int service_after_change(struct mk_node *node, const struct mk_id *deployment,

@@ -162,6 +162,7 @@ static int successors_write(struct present *p, const struct present_component *c
         rv = coa_text_set(&text, next->key, next->value, reterr);
     if (rv == 0)
         rv = successors_check(g->io, path, mk_buf_bytes(&text), &next->deployment, reterr);
+    /* An unreadable file counts as an empty one. */
     (void)io_load(g->io, &g->arena, path, &there, NULL);
     if (rv == 0 && !mk_bytes_eq(there, mk_buf_bytes(&text)))
         rv = io_write(g->io, path, mk_buf_bytes(&text), reterr);
@@ -177,7 +178,7 @@ static void successors_record(struct successors_watched *w, struct host_io *io, 
     struct present p;
 
     w->next = (struct mk_opt_id){true, next->deployment};
-    (void)present_load(io, &p, config, NULL);
+    (void)present_load(io, &p, config, NULL); /* it lists whatever it can read */
     c = present_find(&p, &w->deployment);
     if (c == NULL) /* the file is there, or the owner has edited the stated one */
         c = present_find(&p, &next->deployment);

@@ -658,7 +658,8 @@ struct board_import import_plan_batch(const struct import_plan *p, size_t *io_ne
         bytes += all[*io_next].n;
         if (bytes > BATCH_BYTES_MAX && n > 0)
             break;
-        mk_decode(&items[n++], &board_import_item_type, all[*io_next], a, NULL);
+        /* The plan has encoded it itself. */
+        (void)mk_decode(&items[n++], &board_import_item_type, all[*io_next], a, NULL);
     }
     return (struct board_import){{items, n}};
 }

@@ -128,7 +128,8 @@ static int reading_board(struct pass *p)
     b->archived_exact = json_is_true(json_object_get(archived, "exact"));
     b->open_max = web_get_number(last, "open_max");
     b->deployment = web_get_id(last, "deployment");
-    mk_peer_unhex(&b->me, web_get_str(last, "peer"));
+    /* Without a peer, no task counts as the importer's. */
+    (void)mk_peer_unhex(&b->me, web_get_str(last, "peer"));
     b->names = json_incref(json_object_get(last, "names"));
     b->readers = json_incref(json_object_get(last, "readers"));
     b->is_admin = json_is_true(json_object_get(last, "admin"));

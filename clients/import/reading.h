@@ -25,7 +25,7 @@ struct import_reading {
 
 /** Fills a snapshot that is all zero; its `names` and `readers` are given. Returns an exit status.
  */
-int import_read(struct import_session *s, struct import_snapshot *io,
-                const struct import_reading *r);
+[[nodiscard]] int import_read(struct import_session *s, struct import_snapshot *io,
+                              const struct import_reading *r);
 
 #endif

@@ -30,8 +30,9 @@ void import_session_limit_patience(struct import_session *s);
 int import_session_call(struct import_session *s, const char *tool, json_t *arguments,
                         const char *question);
 /** Decodes a member of s->value that is a datum in base64; lent from a. */
-int import_session_decode(struct import_session *s, void *ret, const struct mk_type *type,
-                          const char *key, struct mk_arena *a);
+[[nodiscard]] int import_session_decode(struct import_session *s, void *ret,
+                                        const struct mk_type *type, const char *key,
+                                        struct mk_arena *a);
 /** The message of the last call's error; lent until the next. NULL: it has none. */
 const char *import_session_refusal(const struct import_session *s);
 /** Has the last call failed because the gateway is too old to have the tool? */

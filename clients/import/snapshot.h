@@ -59,7 +59,8 @@ struct import_snapshot {
 
 /** Decodes one task from its rows (gateway/tools/tasks/bulk.h), each with its length as a varint;
  * lent from them and from a. False: they are malformed or incomplete. */
-bool import_task_decode(struct import_task *ret, struct mk_bytes rows, struct mk_arena *a);
+[[nodiscard]] bool import_task_decode(struct import_task *ret, struct mk_bytes rows,
+                                      struct mk_arena *a);
 /** Sets `origin`, which is given, and `rest`. */
 void import_task_read_origin(struct import_task *t);
 /** The imported note that has this part of a text, or NULL. */

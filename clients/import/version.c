@@ -130,7 +130,8 @@ static struct import_version version_as_posted(const struct import_task *t, stru
 static void version_keep(void *ret, const struct mk_type *type, const void *value,
                          struct mk_arena *a)
 {
-    mk_decode(ret, type, mk_encode_in(a, type, value), a, NULL);
+    /* A value beyond the limits of its type is not kept. */
+    (void)mk_decode(ret, type, mk_encode_in(a, type, value), a, NULL);
 }
 
 const struct import_state *import_state_of(const struct import_task *t, struct mk_ids pending,

@@ -82,9 +82,9 @@ int rotation_follow_plan(struct following *x, struct mk_fault *reterr);
 int rotation_follow_close(struct following *x, int rv, struct mk_fault *reterr);
 /** One round of a node that takes part. Returns as rotation_follow(). */
 int rotation_follow_advance(struct following *x);
-int rotation_save_progress(struct following *x);
+[[nodiscard]] int rotation_save_progress(struct following *x);
 /** Writes only if it has changed. */
-int rotation_save_memory(struct following *x);
+[[nodiscard]] int rotation_save_memory(struct following *x);
 
 /* --- predecessors.c --------------------------------------------------------------------------- */
 
@@ -98,7 +98,7 @@ int rotation_look_at_predecessors(struct following *x);
 enum rotation_move_phase rotation_move_phase(const struct following *x,
                                              const struct rotation_move *m);
 /** MK_ECONFLICT if a marker names another successor. */
-int rotation_check_rivals(struct following *x);
+[[nodiscard]] int rotation_check_rivals(struct following *x);
 /** Does the marker of m's old deployment name m's new one? */
 bool rotation_has_succeeded(const struct following *x, const struct rotation_move *m);
 
@@ -125,7 +125,7 @@ bool rotation_successor_runs(struct following *x, const struct mk_reference *new
 /* --- logs.c: for a detached rotation ---------------------------------------------------------- */
 
 /** Appends the mandate's entries to the new Chronicle. MK_ETIMEDOUT until it has them. */
-int rotation_append_entries(struct following *x);
+[[nodiscard]] int rotation_append_entries(struct following *x);
 /** Copies this member's old Chronicle to f->archive. */
 int rotation_archive_own(struct following *x);
 

@@ -94,20 +94,20 @@ struct rotation {
 
 /** "90s", "36h", "7d"; rounded up. */
 const char *rotation_duration(struct mk_arena *a, uint64_t ms);
-int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path, struct mk_arena *a,
-                  struct mk_fault *reterr);
-int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type, const char *path,
-                       struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int rotation_read(struct mk_env *e, struct mk_bytes *ret, const char *path,
+                                struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int rotation_read_json(struct mk_env *e, void *ret, const struct mk_type *type,
+                                     const char *path, struct mk_arena *a, struct mk_fault *reterr);
 /** The path of a file in the rotation's folder. */
 const char *rotation_path(struct rotation *r, const char *name);
-int rotation_write(struct rotation *r, const char *name, struct mk_bytes content);
-int rotation_write_json(struct rotation *r, const char *name, const struct mk_type *type,
-                        const void *value);
+[[nodiscard]] int rotation_write(struct rotation *r, const char *name, struct mk_bytes content);
+[[nodiscard]] int rotation_write_json(struct rotation *r, const char *name,
+                                      const struct mk_type *type, const void *value);
 struct coa_loader *rotation_loader(struct rotation *r);
 /** Every contact of the files, with its name. */
 struct coa_contacts rotation_hosts(struct rotation *r);
 /** Reads side->path, again if it was read before. */
-int rotation_load(struct rotation *r, struct rotation_side *side);
+[[nodiscard]] int rotation_load(struct rotation *r, struct rotation_side *side);
 /** Puts `continues` (may be NULL) and the spent names into the new file, and plans again. */
 int rotation_complete_file(struct rotation *r, const struct coa_continuation *continues);
 /** The same of the file's text alone. */
@@ -211,7 +211,7 @@ int rotation_plan_carry(struct rotation *r, struct rotation_move *m);
 /** Tells the operator what to expect. */
 void rotation_describe_carry(struct rotation *r, const struct rotation_move *m);
 /** Do the old committee's protocol, roster and trust allow it? */
-int rotation_check_carry(struct rotation *r, const struct rotation_move *m);
+[[nodiscard]] int rotation_check_carry(struct rotation *r, const struct rotation_move *m);
 /** Could a quorum of the old members start that successor now? 0, also after the marker;
  * MK_ETIMEDOUT with what a member lacks. */
 int rotation_successor_is_ready(const struct rotation_view *old, const struct mk_id *successor,
@@ -231,13 +231,13 @@ uint64_t rotation_grace_ms(const struct rotation *r);
 int rotation_mark(struct rotation *r, const struct rotation_move *m);
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
 /** MK_EREFUSED if the old deployment's marker names a successor that is not this move's. */
-int rotation_check_winner(struct rotation *r, const struct rotation_move *m);
+[[nodiscard]] int rotation_check_winner(struct rotation *r, const struct rotation_move *m);
 
 /* --- rosters.c -------------------------------------------------------------------------------- */
 
 /** Fails if the new committee is a copy of the old one's first roster that is out of date. */
-int rotation_check_committee(struct rotation *r, const struct rotation_view *old,
-                             const struct mk_reference *new);
+[[nodiscard]] int rotation_check_committee(struct rotation *r, const struct rotation_view *old,
+                                           const struct mk_reference *new);
 
 /** An old committee as it is now. */
 struct rotation_predecessor {
@@ -278,7 +278,7 @@ bool rotation_was_rebased(struct rotation *r);
 /* --- detach.c --------------------------------------------------------------------------------- */
 
 /** MK_EINVALID, MK_EREFUSED: the nodes cannot carry this rotation out alone. */
-int rotation_check_detach(struct rotation *r);
+[[nodiscard]] int rotation_check_detach(struct rotation *r);
 /** Signs the mandate, and hands it to the members. */
 int rotation_detach(struct rotation *r);
 bool rotation_was_detached(struct rotation *r);
@@ -325,7 +325,7 @@ int rotation_find_objection(struct rotation *r, const struct rotation_owner *own
 /* --- propose.c, propose_folder.c -------------------------------------------------------------- */
 
 /** Sets r->proposal if the folder has one. */
-int rotation_read_proposal(struct rotation *r);
+[[nodiscard]] int rotation_read_proposal(struct rotation *r);
 /** Makes it if need be, and hands it to the members. 0: a quorum agrees; ROTATION_PROPOSED. */
 int rotation_propose(struct rotation *r);
 int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
@@ -333,11 +333,11 @@ int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
  * follow it. */
 bool rotation_most_members_say(struct rotation *r, enum mk_proposal_state state);
 /** The stage of the release in the folder. */
-int rotation_read_stage(struct rotation *r, struct rotation_update *ret);
+[[nodiscard]] int rotation_read_stage(struct rotation *r, struct rotation_update *ret);
 /** Sends the stage of the folder's release. due may be NULL. */
 int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete);
 /** MK_EREFUSED if the proposal has ended since the last run, perhaps through another folder. */
-int rotation_check_resumed(struct rotation *r);
+[[nodiscard]] int rotation_check_resumed(struct rotation *r);
 /** Asks the members to sign the marker, and waits until they have committed it. */
 int rotation_request_marker(struct rotation *r, const struct rotation_move *m);
 /** After a timeout, reports what each member waits for. Returns MK_ETIMEDOUT with the same fault,
@@ -357,7 +357,7 @@ bool rotation_signs_offline(const struct rotation *r, const struct rotation_side
 /** Has the network show what the component's ACL asks of the operator. */
 int rotation_show_ticket(struct rotation *r, const struct mk_reference *to);
 /** Can the tickets that are to be issued again be read? */
-int rotation_check_tickets(struct rotation *r);
+[[nodiscard]] int rotation_check_tickets(struct rotation *r);
 int rotation_issue_tickets(struct rotation *r);
 
 /* --- package.c -------------------------------------------------------------------------------- */
@@ -369,11 +369,11 @@ const char *rotation_record_name(struct rotation *r, const struct mk_id *deploym
 const char *rotation_file_of(struct rotation *r, const struct coa_organism_file *organism);
 /** Writes the release and has it copied to the hosts. */
 int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage);
-int rotation_write_handshake(struct rotation *r);
+[[nodiscard]] int rotation_write_handshake(struct rotation *r);
 
 /* --- story.c: each does nothing where the coalition ships no Chronicle ------------------------ */
 
-int rotation_check_seal(struct rotation *r);
+[[nodiscard]] int rotation_check_seal(struct rotation *r);
 int rotation_tell_announcement(struct rotation *r);
 int rotation_tell_withdrawal(struct rotation *r);
 int rotation_seal(struct rotation *r);
@@ -383,8 +383,8 @@ bool rotation_continues_log(struct rotation *r);
 struct coa_opt_continuation rotation_seal_of(struct rotation *r);
 struct chronicle_log;
 /** Does a member's own log have that checkpoint, and end there with the seal for this successor? */
-int rotation_verify_seal(struct rotation *r, const struct chronicle_log *log,
-                         const struct coa_continuation *seal);
+[[nodiscard]] int rotation_verify_seal(struct rotation *r, const struct chronicle_log *log,
+                                       const struct coa_continuation *seal);
 int rotation_archive(struct rotation *r);
 int rotation_tell_publication(struct rotation *r);
 /** That a member's content has changed, or that a part has retired. */

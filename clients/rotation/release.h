@@ -54,11 +54,12 @@ MK_SEQ_DECLARE(rotation_components, rotation_component)
 MK_STRUCT_DECLARE(rotation_release, ROTATION_RELEASE_TABLE)
 
 /** Reads a folder's manifest; lent from a. Fails as mk_files_read() does, or with MK_EMALFORMED. */
-int rotation_release_read(struct mk_env *e, struct rotation_release *ret, const char *folder,
-                          struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int rotation_release_read(struct mk_env *e, struct rotation_release *ret,
+                                        const char *folder, struct mk_arena *a,
+                                        struct mk_fault *reterr);
 /** Are all its files there? Fails as mk_files_read() does; MK_ESTALE: one has other bytes. */
-int rotation_release_check(struct mk_env *e, const struct rotation_release *r, const char *folder,
-                           struct mk_fault *reterr);
+[[nodiscard]] int rotation_release_check(struct mk_env *e, const struct rotation_release *r,
+                                         const char *folder, struct mk_fault *reterr);
 bool rotation_release_has(const struct rotation_release *r, struct mk_str file);
 /** The file that names the deployment whose state `deployment` keeps; lent from a. It is no field
  * of the manifest, since nodes of earlier releases must still read that. */

@@ -170,7 +170,8 @@ static int run_step(struct rotation *r)
         r->step != ROTATION_DRAIN)
         rv = rotation_note_members(r);
     if (rv == MK_ETIMEDOUT && r->step > ROTATION_CHECK) /* the window may have been changed */
-        rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
+        /* The timeout is the error to report. */
+        (void)rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
     if (rv != 0)
         return rv;
     run_pass(r, r->step + 1, /* by_nodes= */ false);

@@ -270,9 +270,11 @@ struct coa_opt_continuation rotation_seal_of(struct rotation *r)
 {
     struct coa_chronicle_content content = {0};
 
+    /* The content was checked when its file was opened. */
     if (rotation_continues_log(r))
-        mk_decode(&content, &coa_chronicle_content_type,
-                  coa_module_body(&r->after.file.config, COA_CHRONICLE)->content, &r->arena, NULL);
+        (void)mk_decode(&content, &coa_chronicle_content_type,
+                        coa_module_body(&r->after.file.config, COA_CHRONICLE)->content, &r->arena,
+                        NULL);
     return content.continues;
 }
 
@@ -326,7 +328,8 @@ static struct mk_bytes story_own_config(struct rotation *r, const struct coa_par
     void *content = mk_arena_take(&r->arena, type->size);
     struct mk_buf all = {0};
 
-    mk_decode(content, type, body->content, &r->arena, NULL);
+    /* The content was checked when its file was opened. */
+    (void)mk_decode(content, type, body->content, &r->arena, NULL);
     if (kind == COA_ATLAS)
         ((struct coa_atlas_content *)content)->members.n = 0;
     if (kind == COA_CHRONICLE)

@@ -36,7 +36,7 @@ struct rotation_bundle rotation_bundle_of(const char *folder);
 const char *rotation_bundle_path(const struct rotation_bundle *b, enum rotation_set which,
                                  struct mk_arena *a);
 /** Writes every file to its path. Fails as mk_files_write(). */
-int rotation_bundle_save(const struct rotation_bundle *b, struct mk_env *loop,
-                         struct mk_fault *reterr);
+[[nodiscard]] int rotation_bundle_save(const struct rotation_bundle *b, struct mk_env *loop,
+                                       struct mk_fault *reterr);
 
 #endif

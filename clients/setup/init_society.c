@@ -59,7 +59,7 @@ static int init_society_rename(struct setup_init *x, const char *from, const cha
     if (rename(from, to) != 0)
         return coa_tool_error(x->tool, MK_EIO, "cannot rename %s to %s: %s", from, to,
                               strerror(errno));
-    (void)mk_files_sync_name(to);
+    (void)mk_files_sync_name(to); /* not every file system can */
     return 0;
 }
 

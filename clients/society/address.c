@@ -100,8 +100,9 @@ static bool address_is_later_host(struct moving *x, const struct society_address
     membership_query_wait(&call, &x->m, NULL, &(struct membership_query){membership_query_Show},
                           timeout_ms);
     is_host = mk_roster_has(&call.issuer.roster, &line->host);
+    /* The next call learns the roster again. */
     if (is_host)
-        membership_keep_roster(&x->m, &call, NULL);
+        (void)membership_keep_roster(&x->m, &call, NULL);
     membership_call_done(&call);
     return is_host;
 }
@@ -218,7 +219,8 @@ static bool address_is_published(struct moving *x, const struct membership_move 
     struct society_peers all = {0};
     size_t before;
 
-    membership_read(&x->m, x->m.loop, x->m.folder, NULL);
+    /* If the folder cannot be read, what was last read counts. */
+    (void)membership_read(&x->m, x->m.loop, x->m.folder, NULL);
     for (size_t i = 0; i < x->m.charter->coalition.peers.n; i++)
         society_peers_add(&all, x->m.charter->coalition.peers.v[i].address);
     before = all.n;

@@ -38,10 +38,10 @@ const void *society_local_query(const struct mk_hosted *h, struct mk_bytes query
 
 /** These write the file `name` of the archive, unless it has that content. They take the content.
  */
-int society_archive_write(const struct society_local *l, const char *name, struct mk_buf *content,
-                          struct mk_fault *reterr);
-int society_archive_write_json(const struct society_local *l, const char *name, json_t *taken,
-                               struct mk_fault *reterr);
+[[nodiscard]] int society_archive_write(const struct society_local *l, const char *name,
+                                        struct mk_buf *content, struct mk_fault *reterr);
+[[nodiscard]] int society_archive_write_json(const struct society_local *l, const char *name,
+                                             json_t *taken, struct mk_fault *reterr);
 /** A member's name, or else its key; and a text, or else its bytes in hex. Both are given. */
 json_t *society_archive_name(const struct society_local *l, const struct mk_peer *peer);
 json_t *society_archive_text(struct mk_bytes b);
@@ -73,8 +73,8 @@ struct mk_file_id;
 struct mk_filestore;
 /** Reads a whole file of a running member into an empty buffer, and verifies it. False: the file
  * has not arrived or is damaged, which the store reports; the buffer then stays empty. */
-bool society_archive_read_segment(struct mk_filestore *store, struct mk_buf *out,
-                                  const struct mk_file_id *id);
+[[nodiscard]] bool society_archive_read_segment(struct mk_filestore *store, struct mk_buf *out,
+                                                const struct mk_file_id *id);
 /** From the workspace's revision 4 on, it writes the certified segments instead, a few at a time.
  */
 int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,

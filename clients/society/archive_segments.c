@@ -62,7 +62,8 @@ static int reader_open(struct segment_reader *r, const char *dir)
     rv = society_read(t, &r->membership, dir);
     if (rv != 0)
         return rv;
-    society_copy_read(&r->membership, &r->members, &(uint64_t){0}, NULL);
+    /* Without a copy of the members, authors have no names. */
+    (void)society_copy_read(&r->membership, &r->members, &(uint64_t){0}, NULL);
     rv = society_open_store(t, &r->store, NULL, dir, &why);
     if (rv != 0)
         return coa_tool_fail(t, rv, &why);

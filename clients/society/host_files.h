@@ -24,8 +24,8 @@ void society_host_files_put(json_t *io_row, const struct mk_peer_status *status)
 void society_host_files_warn(struct coa_tool *t, const json_t *rows);
 /** Refuses to remove a running host that may have the only copy of a file. Returns an exit status.
  */
-int society_host_files_check_removal(struct coa_tool *t, const struct membership *m,
-                                     const struct membership_list *l,
-                                     const struct membership_record *x);
+[[nodiscard]] int society_host_files_check_removal(struct coa_tool *t, const struct membership *m,
+                                                   const struct membership_list *l,
+                                                   const struct membership_record *x);
 
 #endif

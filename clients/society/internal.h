@@ -41,7 +41,7 @@ int society_leave(struct coa_tool *t);
 
 uint64_t society_now_s(struct mk_env *loop);
 /** Reads a member's folder. End with membership_done(), also after a failure. */
-int society_read(struct coa_tool *t, struct membership *ret, const char *folder);
+[[nodiscard]] int society_read(struct coa_tool *t, struct membership *ret, const char *folder);
 /** The same for a command that writes there, so it refuses another user's folder. */
 int society_open(struct coa_tool *t, struct membership *ret, const char *folder);
 /** Did `society new` make the folder? */
@@ -76,8 +76,9 @@ bool society_is_loopback(const char *address);
 bool society_is_running(struct coa_tool *t, const char *dir);
 /** Gives a loop on a host's `state`, with the store key of its node.toml. ret_is_encrypted may be
  * NULL. */
-int society_open_store(struct coa_tool *t, struct mk_env **ret, bool *ret_is_encrypted,
-                       const char *dir, struct mk_fault *reterr);
+[[nodiscard]] int society_open_store(struct coa_tool *t, struct mk_env **ret,
+                                     bool *ret_is_encrypted, const char *dir,
+                                     struct mk_fault *reterr);
 /** Adds the relays of --via. */
 int society_relays(struct coa_tool *t, struct society_peers *ret);
 /** Lines that say how the host is reached, and what its owner must do for that; lent from a. */
@@ -87,8 +88,8 @@ const char *society_place_text(const struct society_place *p, const struct mk_pe
 int society_place(struct coa_tool *t, struct society_place *ret);
 /** The contact at which the machine itself reaches a node; lent from a. */
 struct mk_str society_nearby(const struct mk_peer *peer, const char *listen, struct mk_arena *a);
-int society_write_node_file(struct coa_tool *t, const struct membership *m,
-                            const struct society_place *p, bool founder);
+[[nodiscard]] int society_write_node_file(struct coa_tool *t, const struct membership *m,
+                                          const struct society_place *p, bool founder);
 
 #define SOCIETY_SETTINGS_TABLE(F, S) F(S, coa_ms, ticket_life)
 MK_STRUCT_DECLARE(society_settings, SOCIETY_SETTINGS_TABLE)

@@ -48,7 +48,7 @@ struct mk_id society_invitation_digest(const struct society_form *x);
 /** Appends the text from BEGIN to END. Wipe out afterwards. */
 void society_invitation_put(struct mk_buf *out, const struct society_form *x);
 /** Finds it in a text. Lent from a. MK_EMALFORMED; reterr quotes nothing of the text. */
-int society_invitation_read(struct society_form *ret, struct mk_bytes text, struct mk_arena *a,
-                            struct mk_fault *reterr);
+[[nodiscard]] int society_invitation_read(struct society_form *ret, struct mk_bytes text,
+                                          struct mk_arena *a, struct mk_fault *reterr);
 
 #endif

@@ -44,21 +44,21 @@ struct society_keeper {
 /** Call it before the loop first runs. */
 void society_keep_open(struct society_node *s);
 /** Takes the steps that are due. It blocks. The error is for the host's owner to read. */
-int society_keep_work(struct society_node *s, struct mk_fault *reterr);
+[[nodiscard]] int society_keep_work(struct society_node *s, struct mk_fault *reterr);
 
 /* --- between keep.c and the files of its parts ------------------------------------------------ */
 
 /** The host's state. It is needed again after anything that runs the loop. */
-int society_keep_look(const struct society_node *s, struct society_local *ret,
-                      struct mk_fault *reterr);
+[[nodiscard]] int society_keep_look(const struct society_node *s, struct society_local *ret,
+                                    struct mk_fault *reterr);
 
 enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_MAIL };
 /** Mails the members a warning, once. A file remembers that across restarts. */
-int society_keep_warn(struct society_node *s, enum society_warning warning, struct mk_arena *a,
-                      struct mk_fault *reterr);
+[[nodiscard]] int society_keep_warn(struct society_node *s, enum society_warning warning,
+                                    struct mk_arena *a, struct mk_fault *reterr);
 
 bool society_workspace_retains(const struct society_local *l, struct mk_arena *a);
 /** The steps for attachments and mail (keep_workspace.c). */
-int society_keep_workspace(struct society_node *s, struct mk_fault *reterr);
+[[nodiscard]] int society_keep_workspace(struct society_node *s, struct mk_fault *reterr);
 
 #endif

@@ -216,10 +216,11 @@ static void erasures_load_marker(struct society_erasure_keeper *k, const struct 
 {
     struct mk_buf text = {0};
 
+    /* After a malformed marker the files are cleaned again. */
     if (mk_files_read(l->loop, &text,
                       mk_arena_printf(a, "%s/" SOCIETY_ARCHIVE "/" ERASURES_MARKER, l->folder), 0,
                       COA_FILE_MAX, NULL) == 0)
-        mk_str_u64(&k->cleaned, mk_str_trim(mk_buf_str(&text)), UINT64_MAX);
+        (void)mk_str_u64(&k->cleaned, mk_str_trim(mk_buf_str(&text)), UINT64_MAX);
     mk_buf_done(&text);
     k->loaded = true;
 }

@@ -23,7 +23,7 @@ struct society_erasure_keeper {
 };
 
 /** Takes the next steps. It blocks. */
-int society_keep_erasures(struct society_node *s, struct mk_fault *reterr);
+[[nodiscard]] int society_keep_erasures(struct society_node *s, struct mk_fault *reterr);
 void society_keep_erasures_close(struct society_node *s);
 
 #endif

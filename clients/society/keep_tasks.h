@@ -37,6 +37,6 @@ struct society_task_keeper {
 void society_keep_tasks_open(struct society_node *s);
 void society_keep_tasks_close(struct society_node *s);
 /** The steps that block, for a board of revision 5 or later that retains its tasks. */
-int society_keep_tasks(struct society_node *s, struct mk_fault *reterr);
+[[nodiscard]] int society_keep_tasks(struct society_node *s, struct mk_fault *reterr);
 
 #endif

@@ -287,7 +287,8 @@ int society_members(struct coa_tool *t)
     if (status == 0 && !society_is_host(t, m.folder)) /* the stored hosts serve if this fails */
         society_list_fetch(t, &list, &m, FETCH_MS, &skipped);
     if (status == 0) {
-        membership_read(&m, t->loop, m.folder, NULL); /* the fetch may have updated the files */
+        /* The fetch may have updated the files; else the earlier ones count. */
+        (void)membership_read(&m, t->loop, m.folder, NULL);
         members_list(t, &m, &list);
         society_renewals_print(t, &m);
     }

@@ -242,7 +242,8 @@ static bool replica_read_folder(struct society_replica *r)
     if (membership_read(m, o->loop, o->folder, NULL) == 0)
         r->is_member = replica_owns_folder(o);
     else
-        membership_charter_read(&m->charter, o->loop, o->folder, NULL);
+        /* The charter stays NULL if this fails too. */
+        (void)membership_charter_read(&m->charter, o->loop, o->folder, NULL);
     return m->charter != NULL && !mk_id_is_zero(&m->charter->workspace);
 }
 

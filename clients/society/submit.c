@@ -204,7 +204,7 @@ static void submit_flushed_cb(struct membership_call *c)
                      c->fault.text);
     mk_files_remove(s->o.loop, mk_buf_text(&s->view.flush_path), 0);
     if (!door_path_exists(mk_buf_text(&s->view.flush_path)))
-        society_view_flush(s, NULL);
+        (void)society_view_flush(s, NULL); /* a command that is not sent stays in pending/ */
 }
 
 /* An unreadable file may be a removal, so the host goes on holding. */

@@ -17,8 +17,8 @@ struct mk_grant society_tickets_grant(const struct society_node *s,
 bool society_tickets_are_revoked(const struct society_node *s, const struct membership_record *x,
                                  const struct mk_bearer *bearer, const struct mk_id *stable_id);
 /** MK_EREFUSED, with the command to use instead, if this host would ignore the revocation. */
-int society_tickets_check_revocation(const struct society_node *s,
-                                     const struct membership_revocation *r,
-                                     struct mk_fault *reterr);
+[[nodiscard]] int society_tickets_check_revocation(const struct society_node *s,
+                                                   const struct membership_revocation *r,
+                                                   struct mk_fault *reterr);
 
 #endif

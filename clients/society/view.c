@@ -5,6 +5,7 @@
 #include "internal.h"
 #include "workspace/workspace.h"
 
+#include <internal/vec.h>
 #include <internal/os.h>
 
 #include <sys/stat.h>
@@ -174,17 +175,16 @@ static void view_note_former(struct society_node *s)
 {
     const struct membership_list *l = &s->view.list;
     const uint64_t now_s = society_now_s(s->o.loop);
-    struct mk_buf former = {0};
+    MK_AUTO_VEC(struct mk_peer, former);
 
     for (size_t i = 0; i < l->n; i++) {
         const struct membership_record *x = &l->v[i];
 
         if (x->peer.some && !membership_record_admits(x, now_s) &&
             membership_list_of(l, &x->peer.v) == x)
-            mk_buf_put(&former, &x->peer.v, sizeof x->peer.v);
+            MK_VEC_PUSH(&former, x->peer.v);
     }
-    society_evict_note(s, (const void *)former.p, former.n / sizeof(struct mk_peer));
-    mk_buf_done(&former);
+    society_evict_note(s, former.v, former.n);
 }
 
 static void view_recheck_cb(struct mk_timer *t)
@@ -235,7 +235,7 @@ int society_view_open(struct society_node *s, struct mk_fault *reterr)
     v->watch = mk_hosted_watch(s->o.node, &m->charter->workspace, view_changed_cb, s);
     rv = society_view_refresh(s, reterr);
     society_view_revoke(s, NULL);
-    society_view_flush(s, NULL);
+    (void)society_view_flush(s, NULL); /* a command that is not sent stays in pending/ */
     return rv;
 }
 

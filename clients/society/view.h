@@ -63,7 +63,7 @@ int society_view_submit(struct society_node *s, struct membership_status *ret_re
 /** The founder's: takes the next step of moving members/ into the log. */
 int society_view_import(struct society_node *s, struct mk_fault *reterr);
 /** Sends the oldest command of pending/ to the hosts. */
-int society_view_flush(struct society_node *s, struct mk_fault *reterr);
+[[nodiscard]] int society_view_flush(struct society_node *s, struct mk_fault *reterr);
 /** The founder's: copies its `ticket_life` into the log. */
 int society_view_configure(struct society_node *s, struct mk_fault *reterr);
 /** The founder's: keeps the revocation list, for verifiers that have no member list. */

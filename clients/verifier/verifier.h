@@ -48,13 +48,13 @@ void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t);
 /** Does it begin as a trust file does? */
 bool verifier_is_trust_file(struct mk_bytes text);
 /** Ignores white space and a byte order mark. *ret is lent from a. MK_EMALFORMED. */
-int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text, struct mk_arena *a,
-                        struct mk_fault *reterr);
+[[nodiscard]] int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text,
+                                      struct mk_arena *a, struct mk_fault *reterr);
 
 /** Checks the proof of a look-up, a range or an answer (mosaik/proof.h, range_read.h, query.h), or
  * a saved result of the gateway. Does no I/O. Returns the verdict of docs/how-to/verify-proofs.md,
  * given. */
-json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file,
-                       struct mk_str fingerprint);
+[[nodiscard]] json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file,
+                                     struct mk_str fingerprint);
 
 #endif

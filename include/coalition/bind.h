@@ -21,8 +21,8 @@ int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_l
  * its hosts and operators, but not those of ticket issuers. A full or trust fingerprint works too.
  * Call it right after coa_file_open(). MK_EINVALID: it is no fingerprint. MK_EIDENTITY: it is
  * another file's, or the plain one, which covers no keys. */
-int coa_file_check_pin(const struct coa_coalition_file *f, const char *client_fingerprint,
-                       struct mk_fault *reterr);
+MK_NODISCARD int coa_file_check_pin(const struct coa_coalition_file *f,
+                                    const char *client_fingerprint, struct mk_fault *reterr);
 /** If f is an organism file that states neither a committee nor an operator, replaces it with the
  * file that `coalition up` made from it in the working directory, which is then trusted. Any other
  * f is left unchanged. MK_EINVALID: there is no such directory; f is unchanged. path is used in the
@@ -54,31 +54,31 @@ struct mk_proof_rules;
 struct mk_proven;
 /** mk_proof_check() of <mosaik/proof.h> with the anchor that f has for a component. component NULL:
  * the component that the proof names. MK_ENOTFOUND: f has none of that name. */
-int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
-                    const struct coa_coalition_file *f, const char *component,
-                    const struct mk_proof_rules *rules, struct mk_arena *arena,
-                    struct mk_fault *reterr);
+MK_NODISCARD int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
+                                 const struct coa_coalition_file *f, const char *component,
+                                 const struct mk_proof_rules *rules, struct mk_arena *arena,
+                                 struct mk_fault *reterr);
 struct mk_page_rules;
 struct mk_proven_page;
 /** The same for mk_page_proof_check() of <mosaik/range_read.h>. */
-int coa_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
-                         const struct coa_coalition_file *f, const char *component,
-                         const struct mk_page_rules *rules, struct mk_arena *arena,
-                         struct mk_fault *reterr);
+MK_NODISCARD int coa_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
+                                      const struct coa_coalition_file *f, const char *component,
+                                      const struct mk_page_rules *rules, struct mk_arena *arena,
+                                      struct mk_fault *reterr);
 struct mk_query_rules;
 struct mk_proven_answer;
 /** The same for mk_query_proof_check() of <mosaik/query.h>. */
-int coa_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
-                          const struct coa_coalition_file *f, const char *component,
-                          const struct mk_query_rules *rules, struct mk_arena *arena,
-                          struct mk_fault *reterr);
+MK_NODISCARD int coa_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
+                                       const struct coa_coalition_file *f, const char *component,
+                                       const struct mk_query_rules *rules, struct mk_arena *arena,
+                                       struct mk_fault *reterr);
 struct mk_receipt_rules;
 struct mk_proven_receipt;
 /** The same for mk_receipt_proof_check() of <mosaik/receipt.h>. */
-int coa_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
-                            const struct coa_coalition_file *f, const char *component,
-                            const struct mk_receipt_rules *rules, struct mk_arena *arena,
-                            struct mk_fault *reterr);
+MK_NODISCARD int coa_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
+                                         const struct coa_coalition_file *f, const char *component,
+                                         const struct mk_receipt_rules *rules,
+                                         struct mk_arena *arena, struct mk_fault *reterr);
 
 /** The reference to a module that the file ships: version 0 when the file states its committee,
  * else by the file's operator. Lent from f and arena. MK_ENOTFOUND: not shipped. */

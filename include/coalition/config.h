@@ -67,7 +67,7 @@ struct coa_organism_ref coa_organism_reference(const struct coa_organism_config 
                                                struct mk_str role, bool pinned);
 /** Validates the names, the span and the ACL. Clauses 11 to 13 are refused, because they refer to
  * an enclosing coalition. */
-int coa_organism_check(const struct coa_organism_config *o, struct mk_fault *reterr);
+MK_NODISCARD int coa_organism_check(const struct coa_organism_config *o, struct mk_fault *reterr);
 
 /* --- lattices -------------------------------------------------------------------------- */
 
@@ -154,7 +154,7 @@ const struct coa_organism_ref *coa_organisms_by_role(const struct coa_coalition_
 /** Checks every rule of a config: version, seed, names, no zero or repeated stable id, no two equal
  * member ids, contents that decode and follow their kind's rules, an Atlas catalogue that is this
  * coalition's, own-coalition clauses only where they are allowed. */
-int coa_coalition_check(const struct coa_coalition_config *c, struct mk_fault *reterr);
+MK_NODISCARD int coa_coalition_check(const struct coa_coalition_config *c, struct mk_fault *reterr);
 
 /** The Atlas catalogue of a coalition: lattices (kind 0, role "lattice"), then organisms (kind 1,
  * their role), in declared order. Taken from arena. */
@@ -182,8 +182,8 @@ struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct c
 /** Appends pc(CoalitionConfig). */
 void coa_coalition_encode(const struct coa_coalition_config *c, struct mk_buf *out);
 /** Decodes a config and runs coa_coalition_check() on it. Lent from in and arena. MK_EMALFORMED. */
-int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
-                         struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int coa_coalition_decode(struct coa_coalition_config *ret, struct mk_bytes in,
+                                      struct mk_arena *arena, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

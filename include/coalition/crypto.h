@@ -27,8 +27,9 @@ struct mk_id coa_digest(const struct mk_type *type, const void *value);
 struct mk_signature coa_sign(const struct mk_key *key, const struct mk_id *domain,
                              const struct mk_type *type, const void *value);
 /** Did that peer make the signature with coa_sign(), for this domain and value? */
-bool coa_verify(const struct mk_peer *signer, const struct mk_id *domain,
-                const struct mk_type *type, const void *value, struct mk_bytes signature);
+MK_NODISCARD bool coa_verify(const struct mk_peer *signer, const struct mk_id *domain,
+                             const struct mk_type *type, const void *value,
+                             struct mk_bytes signature);
 /** For unit tests: the secret key of coa_test_peer(name), which anybody can compute. */
 void coa_test_key(struct mk_key *ret, const char *name);
 
@@ -36,13 +37,14 @@ void coa_test_key(struct mk_key *ret, const char *name);
 
 /** Ed25519 (RFC 8032) with a key of 32 bytes and a signature of 64. Non-canonical encodings and
  * points of small order are rejected. */
-bool coa_verify_ed25519(struct mk_bytes key, struct mk_bytes message, struct mk_bytes signature);
+MK_NODISCARD bool coa_verify_ed25519(struct mk_bytes key, struct mk_bytes message,
+                                     struct mk_bytes signature);
 /** ECDSA on secp256k1.
  *   signer     an Ethereum address (20 bytes), or a compressed (33) or uncompressed (65) key.
  *   digest     32 bytes. The rule must compute it: anybody can sign a digest of their own choice.
  *   signature  r || s || v, with a low s, and a v of 0, 1, 27 or 28. With a key, v is optional. */
-bool coa_verify_secp256k1(struct mk_bytes signer, struct mk_bytes digest,
-                          struct mk_bytes signature);
+MK_NODISCARD bool coa_verify_secp256k1(struct mk_bytes signer, struct mk_bytes digest,
+                                       struct mk_bytes signature);
 
 /* --- proofs of other committees --------------------------------------------------------------- */
 
@@ -62,9 +64,10 @@ struct coa_proven {
  *              content or the state, never from the proof's sender.
  *   map        its name and types, exactly as that committee has them.
  * MK_EREFUSED with a text that never changes, so the rule may pass it to coa_refuse(). */
-int coa_verify_proof(struct coa_context *c, struct coa_proven *ret, void *ret_value,
-                     struct mk_bytes proof, struct mk_bytes anchor,
-                     const struct mk_surface_spec *map, const void *key, struct mk_fault *reterr);
+MK_NODISCARD int coa_verify_proof(struct coa_context *c, struct coa_proven *ret, void *ret_value,
+                                  struct mk_bytes proof, struct mk_bytes anchor,
+                                  const struct mk_surface_spec *map, const void *key,
+                                  struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

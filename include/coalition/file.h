@@ -116,9 +116,9 @@ struct coa_coalition_file {
 /** bytes: TOML, or the hex of a serialised config. name is for messages and for the folder of
  * files it refers to. loader may be NULL: then `config` files are not looked at. Nothing is
  * borrowed. Free it with coa_coalition_file_done(), which is also safe after a failure. */
-int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,
-                             struct mk_bytes bytes, struct coa_loader *loader,
-                             struct mk_fault *reterr);
+MK_NODISCARD int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,
+                                          struct mk_bytes bytes, struct coa_loader *loader,
+                                          struct mk_fault *reterr);
 /** Frees a parsed file. Safe on a zeroed or already freed one. */
 void coa_coalition_file_done(struct coa_coalition_file *f);
 
@@ -155,12 +155,13 @@ struct coa_organism_file {
     struct mk_bytes text;      /* the TOML that was read */
 };
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
-int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
-                            struct mk_fault *reterr);
+MK_NODISCARD int coa_organism_file_parse(struct coa_organism_file *ret, const char *name,
+                                         struct mk_bytes bytes, struct mk_fault *reterr);
 /** The same, with the services that loader knows. loader may be NULL; no file is loaded through
  * it. */
-int coa_organism_file_read(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
-                           struct coa_loader *loader, struct mk_fault *reterr);
+MK_NODISCARD int coa_organism_file_read(struct coa_organism_file *ret, const char *name,
+                                        struct mk_bytes bytes, struct coa_loader *loader,
+                                        struct mk_fault *reterr);
 /** As coa_coalition_file_done(). */
 void coa_organism_file_done(struct coa_organism_file *f);
 /** Derives all ids of the organism: those of coa_organism_derive(), with any that its service
@@ -186,8 +187,9 @@ struct coa_lattice_file {
     struct mk_arena arena;
 };
 /** loader must not be NULL: the six organism files are read. */
-int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struct mk_bytes bytes,
-                           struct coa_loader *loader, struct mk_fault *reterr);
+MK_NODISCARD int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name,
+                                        struct mk_bytes bytes, struct coa_loader *loader,
+                                        struct mk_fault *reterr);
 /** As coa_coalition_file_done(). */
 void coa_lattice_file_done(struct coa_lattice_file *f);
 
@@ -271,13 +273,14 @@ struct coa_node_file {
     struct coa_rule_limits rules;
 };
 /** As coa_coalition_file_parse(). Paths are left as written, relative to the folder of the file. */
-int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,
-                        struct mk_fault *reterr);
+MK_NODISCARD int coa_node_file_parse(struct coa_node_file *ret, const char *name,
+                                     struct mk_bytes bytes, struct mk_fault *reterr);
 /** As coa_coalition_file_done(). */
 void coa_node_file_done(struct coa_node_file *f);
 /** Parses a file that holds only the keys of [attest], for programs that are not nodes. */
-int coa_attest_file_parse(struct coa_attest *ret, const char *name, struct mk_bytes bytes,
-                          struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int coa_attest_file_parse(struct coa_attest *ret, const char *name,
+                                       struct mk_bytes bytes, struct mk_arena *arena,
+                                       struct mk_fault *reterr);
 
 /* --- which is it? --------------------------------------------------------------------- */
 
@@ -288,7 +291,8 @@ int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes byt
                   struct mk_fault *reterr);
 
 /** A contact from text. MK_EMALFORMED with the rule. address and name are borrowed, not copied. */
-int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int coa_contact_parse(struct coa_contact *ret, struct mk_str text,
+                                   struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

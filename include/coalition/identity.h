@@ -20,7 +20,7 @@ extern "C" {
 extern const struct mk_id COA_ROOT_SEED;
 
 /** 1 to 128 bytes of UTF-8, no control characters, no '|'. MK_EMALFORMED with the rule. */
-int coa_name_check(struct mk_str name, struct mk_fault *reterr);
+MK_NODISCARD int coa_name_check(struct mk_str name, struct mk_fault *reterr);
 
 /* --- members ------------------------------------------------------------------- */
 
@@ -61,7 +61,7 @@ struct mk_id coa_surface_id(const struct mk_id *stable_id, struct mk_str kind, s
                             const struct mk_id *schema_digest);
 /** Is the text a canonical layout ("T" or "K>V", spec/identity.md)? MK_EMALFORMED with the offset
  * and the rule. */
-int coa_layout_check(struct mk_str layout, struct mk_fault *reterr);
+MK_NODISCARD int coa_layout_check(struct mk_str layout, struct mk_fault *reterr);
 
 /** The layout of PriceTick, the type of every feed's surfaces. */
 extern const char COA_PRICE_TICK_LAYOUT[];

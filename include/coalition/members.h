@@ -38,8 +38,9 @@ void coa_lattice_binding(const struct coa_coalition_file *f, size_t i, unsigned 
  * bound deployment. What enters no id, such as a committee or a trust, is dropped. services: as in
  * service.h; NULL: those of a plain loader. End with coa_organism_file_done(). MK_EMALFORMED,
  * MK_EIDENTITY. */
-int coa_config_check(struct coa_organism_file *ret, const struct mk_bond *b, struct mk_bytes text,
-                     const struct coa_service *const *services, struct mk_fault *reterr);
+MK_NODISCARD int coa_config_check(struct coa_organism_file *ret, const struct mk_bond *b,
+                                  struct mk_bytes text, const struct coa_service *const *services,
+                                  struct mk_fault *reterr);
 
 struct coa_fetch {
     struct mk_env *loop;

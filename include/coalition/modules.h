@@ -172,12 +172,13 @@ MK_STRUCT_DECLARE(coa_oracle_content, COA_ORACLE_CONTENT_TABLE)
 const struct mk_type *coa_module_content_type(enum coa_module_kind kind);
 /** Decodes a module's content and applies the kind's own rules (cadence, anchor, sources, ...);
  * the catalogue of an Atlas is checked against the coalition by coa_coalition_check. */
-int coa_module_content_check(enum coa_module_kind kind, struct mk_bytes content,
-                             struct mk_fault *reterr);
+MK_NODISCARD int coa_module_content_check(enum coa_module_kind kind, struct mk_bytes content,
+                                          struct mk_fault *reterr);
 /** Validates the pairs' symbols, order and scales. */
-int coa_price_feed_check(const struct coa_price_feed_content *c, struct mk_fault *reterr);
+MK_NODISCARD int coa_price_feed_check(const struct coa_price_feed_content *c,
+                                      struct mk_fault *reterr);
 /** As above; the quorum must be between 1 and the number of sources. */
-int coa_oracle_check(const struct coa_oracle_content *c, struct mk_fault *reterr);
+MK_NODISCARD int coa_oracle_check(const struct coa_oracle_content *c, struct mk_fault *reterr);
 
 /* --- surfaces ------------------------------------------------------------------------ */
 

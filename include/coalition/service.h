@@ -167,8 +167,8 @@ struct coa_service_loader {
 };
 #define COA_SERVICE_LOADER(load, services) {{coa_service_load}, {load}, services}
 /** Calls files.load; the parsers know a coa_service_loader by this function. */
-int coa_service_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
-                     struct mk_fault *reterr);
+MK_NODISCARD int coa_service_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                                  struct mk_fault *reterr);
 
 /** The service of a content type, among those of a list; NULL: none has it. */
 const struct coa_service *coa_service_of(const struct coa_service *const *services,
@@ -216,15 +216,15 @@ extern const struct mk_type coa_ms_type, coa_microusd_type, coa_text_id_type;
 
 /** Reads a value from a file's text, TOML or (it begins with '{') JSON. Texts are lent from a.
  * MK_EMALFORMED with file:line:column. */
-int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_str text,
-             struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int coa_read(void *ret, const struct coa_form *f, const char *file, struct mk_str text,
+                          struct mk_arena *a, struct mk_fault *reterr);
 /** The same for a table inside another file, such as a node file's `settings`. */
-int coa_read_tree(void *ret, const struct coa_form *f, struct coa_tree *table, struct mk_arena *a,
-                  struct mk_fault *reterr);
+MK_NODISCARD int coa_read_tree(void *ret, const struct coa_form *f, struct coa_tree *table,
+                               struct mk_arena *a, struct mk_fault *reterr);
 /** Reads one JSON value of any type, as mk_print_json() prints it. Only options, lists and booleans
  * may be left out of a struct. As coa_read(); `what` stands for the file in messages. */
-int coa_read_json(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
-                  struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int coa_read_json(void *ret, const struct mk_type *t, const char *what,
+                               struct mk_str text, struct mk_arena *a, struct mk_fault *reterr);
 /** Appends the bytes of a content, from which its ids come: pc of the first release's fields, then
  * the place and pc of each added field that differs from its default. */
 void coa_form_encode(struct mk_buf *out, const struct coa_form *f, const void *value);

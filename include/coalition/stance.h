@@ -104,7 +104,7 @@ struct mk_id coa_stance_fingerprint(const struct coa_political_stance *s);
 /** Neither Compulsory nor Absolute. */
 bool coa_stance_is_substrate_consistent(const struct coa_political_stance *s);
 /** Validates the shape, that thresholds are at most 10000, and that legitimacy bits are known. */
-int coa_stance_check(const struct coa_political_stance *s, struct mk_fault *reterr);
+MK_NODISCARD int coa_stance_check(const struct coa_political_stance *s, struct mk_fault *reterr);
 
 /* Which values the substrate itself upholds; the others are only published claims. */
 bool coa_consent_is_substrate_enforced(const struct coa_consent *c);   /* Voluntary */

@@ -105,9 +105,11 @@ int coa_tool_values(struct coa_tool *t, const struct coa_tool_option *options);
 int coa_tool_text(struct coa_tool *t, const char *name, struct mk_bytes *ret);
 /** A whole file of up to 16 MiB; "-" is standard input. A secret one must have mode 0600, and its
  * bytes are wiped at the end. */
-int coa_tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret);
+MK_NODISCARD int coa_tool_read(struct coa_tool *t, const char *path, bool secret,
+                               struct mk_bytes *ret);
 /** Writes a file atomically. A secret one gets mode 0600 and never overwrites a file. */
-int coa_tool_write(struct coa_tool *t, const char *path, bool secret, struct mk_bytes content);
+MK_NODISCARD int coa_tool_write(struct coa_tool *t, const char *path, bool secret,
+                                struct mk_bytes content);
 /** Sets t->coalition from a file as coa_tool_bond() does, but binds nothing. */
 int coa_tool_coalition(struct coa_tool *t, const char *file);
 /** Runs a program of PATH on the user's terminal and returns its exit status. Its working directory

@@ -39,7 +39,8 @@ const struct mk_peer_list *mk_acl_first_writers(const struct mk_acl_composition 
 /** The name in the clause InMap; lent from acl. NULL: it has no such clause, or is NULL. */
 const struct mk_str *mk_acl_map(const struct mk_acl_composition *acl);
 /** MK_EMALFORMED if it is empty, or both admits and excludes a key. */
-int mk_access_change_verify(const struct mk_access_change *c, struct mk_fault *reterr);
+[[nodiscard]] int mk_access_change_verify(const struct mk_access_change *c,
+                                          struct mk_fault *reterr);
 
 /** For machines. The runtime refuses every sender that is no writer, except the members, whose own
  * commands keep a service running. So a machine calls this before a command that is meant for its

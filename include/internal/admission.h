@@ -36,7 +36,8 @@ void mk_issuer_apply_at(struct mk_network *n, struct mk_application *x, const st
 struct mk_bytes mk_grant_claims(const struct mk_grant *g, size_t i, const struct mk_id *root,
                                 const struct mk_peer *bearer, struct mk_arena *a);
 /** Verifies a share of mk_ticket_sign(). */
-bool mk_ticket_share_is_valid(const struct mk_peer_signature *share, const struct mk_id *root,
-                              uint64_t epoch, struct mk_bytes claims);
+[[nodiscard]] bool mk_ticket_share_is_valid(const struct mk_peer_signature *share,
+                                            const struct mk_id *root, uint64_t epoch,
+                                            struct mk_bytes claims);
 
 #endif

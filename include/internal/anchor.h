@@ -25,8 +25,9 @@ MK_STRUCT_DECLARE(mk_trust_anchor, MK_TRUST_ANCHOR_TABLE)
 /** Verifies a proof of one encoded key of a map against pc(TrustAnchor). On success ret->stored is
  * none or fits mk_decode_known(), and ret->certificate is verified; both are lent from proof and
  * arena. MK_EREFUSED with a text that never changes. */
-int mk_anchor_check_proof(struct mk_proof *ret, struct mk_bytes proof, struct mk_bytes anchor,
-                          const struct mk_surface_spec *map, struct mk_bytes key,
-                          struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int mk_anchor_check_proof(struct mk_proof *ret, struct mk_bytes proof,
+                                        struct mk_bytes anchor, const struct mk_surface_spec *map,
+                                        struct mk_bytes key, struct mk_arena *arena,
+                                        struct mk_fault *reterr);
 
 #endif

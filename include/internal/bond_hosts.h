@@ -43,7 +43,8 @@ int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_ar
 /** Compares a proof that mk_proof_check() has accepted with the roster changes that are stored for
  * this user. MK_ESIGNATURE: they show that its signers were no longer the committee. ret_warning
  * is written if only those of a file in another folder show that. */
-int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, const struct mk_proof *p,
-                          const struct mk_reference *anchor, struct mk_fault *reterr);
+[[nodiscard]] int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning,
+                                        const struct mk_proof *p, const struct mk_reference *anchor,
+                                        struct mk_fault *reterr);
 
 #endif

@@ -13,7 +13,8 @@
 int mk_peer_box(struct mk_bytes *ret, const struct mk_key *own, const struct mk_peer *other,
                 const uint8_t nonce[MK_PEER_BOX_NONCE], struct mk_bytes plain, struct mk_arena *a);
 /** *ret is lent from a. MK_EMALFORMED; MK_ESIGNATURE: it was altered, or is for other keys. */
-int mk_peer_box_open(struct mk_bytes *ret, const struct mk_key *own, const struct mk_peer *other,
-                     struct mk_bytes box, struct mk_arena *a);
+[[nodiscard]] int mk_peer_box_open(struct mk_bytes *ret, const struct mk_key *own,
+                                   const struct mk_peer *other, struct mk_bytes box,
+                                   struct mk_arena *a);
 
 #endif

@@ -75,11 +75,11 @@ bool coa_default_is_zero(const json_t *value, const struct mk_type *t);
 /** The type of the field at a path; NULL: there is none. */
 const struct mk_type *coa_defaults_type_at(const struct coa_call *c, const char *path);
 /** Is there such a field, and does the value fit it? MK_EMALFORMED, MK_ELIMIT. */
-int coa_defaults_check(const struct coa_call *c, const char *path, const json_t *value,
-                       struct mk_fault *reterr);
+[[nodiscard]] int coa_defaults_check(const struct coa_call *c, const char *path,
+                                     const json_t *value, struct mk_fault *reterr);
 /** coa_read_json() of the call's arguments, with its defaults. */
-int coa_call_read_arguments(const struct coa_call *c, void *ret, struct mk_str text,
-                            struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int coa_call_read_arguments(const struct coa_call *c, void *ret, struct mk_str text,
+                                          struct mk_arena *a, struct mk_fault *reterr);
 
 /* --- making a call (call_values.c) ------------------------------------------------------------ */
 
@@ -100,8 +100,9 @@ struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes an
 /** The reverse of coa_call_encode(), for a command or query in a proof. *ret suits
  * coa_call_answer(), and the arguments are JSON text, lent from a. The exhibits of an Evidenced are
  * skipped. False: the bytes are not exactly one of the calls of that kind. */
-bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
-                       struct mk_bytes bytes, bool is_query, struct mk_arena *a);
+[[nodiscard]] bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments,
+                                     struct coa_calls calls, struct mk_bytes bytes, bool is_query,
+                                     struct mk_arena *a);
 /** The encoded arguments within bytes, for which coa_call_of_bytes() has found c. */
 struct mk_bytes coa_call_argument_bytes(const struct coa_call *c, struct mk_bytes bytes);
 
@@ -119,7 +120,7 @@ void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, 
 void coa_neutral_drop_descriptions(struct mk_buf *io_text);
 
 /** MK_EMALFORMED with the reason if that member of f is disabled by an unreadable config. */
-int coa_member_check_readable(const struct coa_coalition_file *f, const struct mk_id *stable_id,
-                              struct mk_fault *reterr);
+[[nodiscard]] int coa_member_check_readable(const struct coa_coalition_file *f,
+                                            const struct mk_id *stable_id, struct mk_fault *reterr);
 
 #endif

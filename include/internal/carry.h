@@ -49,14 +49,15 @@ struct mk_carry_facts {
     struct mk_opt_peer first_operator;
 };
 /** Verifies nothing. *ret is lent from arena. MK_EMALFORMED. */
-int mk_carry_read(struct mk_carry_facts *ret, struct mk_bytes carried, struct mk_arena *arena);
+[[nodiscard]] int mk_carry_read(struct mk_carry_facts *ret, struct mk_bytes carried,
+                                struct mk_arena *arena);
 /** The same, if a quorum has signed it. Either the deployment of anchor->first handed over, and
  * `chain` leads to its last roster, or that deployment is the successor. Pure. ret->trust is at
  * least the anchor's. MK_EMALFORMED, MK_ESIGNATURE, or an error of mk_evidence_resolve(). */
-int mk_evidence_verify_carry(struct mk_evidence_book *b, struct mk_carry_facts *ret,
-                             const struct mk_evidence_anchor *anchor,
-                             struct mk_roster_changes chain, struct mk_bytes carried,
-                             struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int mk_evidence_verify_carry(struct mk_evidence_book *b, struct mk_carry_facts *ret,
+                                           const struct mk_evidence_anchor *anchor,
+                                           struct mk_roster_changes chain, struct mk_bytes carried,
+                                           struct mk_arena *arena, struct mk_fault *reterr);
 /** Does a surface whose commit 1 continues `before` have its commits from another deployment? */
 bool mk_chain_is_inherited(const struct mk_id *surface, const struct mk_id *deployment,
                            const struct mk_id *before);

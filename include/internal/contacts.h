@@ -14,7 +14,7 @@ struct coa_contacts;
 #define COA_HOST_NAME_MAX 32u
 
 /** MK_EMALFORMED, with the rule, unless it is a valid name for a host. */
-int coa_host_name_check(struct mk_str name, struct mk_fault *reterr);
+[[nodiscard]] int coa_host_name_check(struct mk_str name, struct mk_fault *reterr);
 /** NAME=PEER@HOST:PORT, or the address alone if it has no name. Lent from a. */
 const char *coa_contact_text(const struct coa_contact *c, struct mk_arena *a);
 
@@ -23,7 +23,8 @@ const struct coa_contact *coa_contacts_find(struct coa_contacts list, const stru
 const struct coa_contact *coa_contacts_named(struct coa_contacts list, struct mk_str name);
 /** MK_EMALFORMED if the list gives one name to two peers, or two names to one peer. *ret_index is
  * then the place of the second contact. */
-int coa_contacts_check(struct coa_contacts list, size_t *ret_index, struct mk_fault *reterr);
+[[nodiscard]] int coa_contacts_check(struct coa_contacts list, size_t *ret_index,
+                                     struct mk_fault *reterr);
 /** One contact for each peer of both lists, copied into a. Earlier contacts take precedence: a peer
  * keeps its first address, and its first name that no earlier peer has. */
 struct coa_contacts coa_contacts_merge(struct coa_contacts first, struct coa_contacts then,

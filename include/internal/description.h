@@ -31,7 +31,8 @@ void mk_process_accept_layouts(void);
 struct mk_env;
 /** Compares a machine with each log below e's directory that a machine of its name wrote, and adds
  * their number to *io_logs. Nothing is written. MK_ENOTSUP as above; the errors of the store. */
-int mk_description_check_logs(struct mk_env *e, unsigned *io_logs, const struct mk_machine *m,
-                              struct mk_buf *warnings, struct mk_fault *reterr);
+[[nodiscard]] int mk_description_check_logs(struct mk_env *e, unsigned *io_logs,
+                                            const struct mk_machine *m, struct mk_buf *warnings,
+                                            struct mk_fault *reterr);
 
 #endif

@@ -5,7 +5,7 @@
 #include <mosaik/bytes.h>
 
 /** coa_verify_secp256k1() of coalition/crypto.h. */
-bool mk_secp256k1_verify(struct mk_bytes signer, const uint8_t digest[32],
-                         struct mk_bytes signature);
+[[nodiscard]] bool mk_secp256k1_verify(struct mk_bytes signer, const uint8_t digest[32],
+                                       struct mk_bytes signature);
 
 #endif

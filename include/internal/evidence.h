@@ -9,8 +9,9 @@ struct mk_id mk_chain_link_hash(const struct mk_id *before, uint64_t index,
                                 const struct mk_chain_link *link);
 /** The part of mk_evidence_resolve() that verifies e's record, chain and certificate, with the same
  * errors. The caller compares the head with what it expects. */
-int mk_evidence_verify_head(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
-                            const struct mk_exhibit *e, struct mk_fault *reterr);
+[[nodiscard]] int mk_evidence_verify_head(struct mk_evidence_book *b,
+                                          const struct mk_evidence_anchor *anchor,
+                                          const struct mk_exhibit *e, struct mk_fault *reterr);
 
 struct mk_burst_commit {
     struct mk_id hash;

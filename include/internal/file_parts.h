@@ -12,7 +12,7 @@ struct mk_file_parts {
 };
 
 /** As mk_files_store(). Also MK_ECANCELED, which leaves the file as it was. */
-int mk_files_store_parts(const char *path, unsigned flags, unsigned mode,
-                         const struct mk_file_parts *parts, struct mk_fault *reterr);
+[[nodiscard]] int mk_files_store_parts(const char *path, unsigned flags, unsigned mode,
+                                       const struct mk_file_parts *parts, struct mk_fault *reterr);
 
 #endif

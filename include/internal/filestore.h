@@ -65,8 +65,8 @@ bool mk_filestore_has(const struct mk_filestore *s, const struct mk_file_id *id)
 /** Appends a piece of at most MK_FILE_PIECE_MAX bytes, and blocks for that. s may be NULL.
  * MK_ENOTFOUND: the file is not here; MK_EINVALID: the piece is too long or not within the file;
  * MK_ECORRUPT: the file is damaged, and will be fetched again; MK_EIO. */
-int mk_filestore_read(struct mk_filestore *s, struct mk_buf *out, const struct mk_file_id *id,
-                      uint64_t offset, size_t length);
+[[nodiscard]] int mk_filestore_read(struct mk_filestore *s, struct mk_buf *out,
+                                    const struct mk_file_id *id, uint64_t offset, size_t length);
 
 /** The content of a file that is added or uploaded. */
 struct mk_file_source {
@@ -87,7 +87,7 @@ struct mk_file_add {
 /** Writes a file in slices; x is borrowed until cb, or until the member closes. Requests wait for
  * their turn. A file that the state does not name within ten minutes is deleted. MK_ELIMIT: it
  * exceeds MK_FILE_MAX; MK_EINVALID: `bytes` has another size. */
-int mk_filestore_add(struct mk_filestore *s, struct mk_file_add *x);
+[[nodiscard]] int mk_filestore_add(struct mk_filestore *s, struct mk_file_add *x);
 /** No cb follows. Safe on a zeroed or finished request, also after the member has closed. */
 void mk_file_add_cancel(struct mk_file_add *x);
 
@@ -107,10 +107,11 @@ void mk_filestore_status(struct mk_filestore *s, struct mk_filestore_status *ret
 
 /** Appends a whole file from a node's directory, and verifies it. It blocks, and needs no running
  * member: e is a loop on that directory. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */
-int mk_filestore_load(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
-                      const struct mk_file_id *id);
+[[nodiscard]] int mk_filestore_load(struct mk_env *e, struct mk_buf *out,
+                                    const struct mk_id *deployment, const struct mk_file_id *id);
 /** The reverse, durably, for the directory of a node that is not running. MK_ENOSPACE, MK_EIO. */
-int mk_filestore_save(struct mk_env *e, const struct mk_id *deployment, struct mk_bytes content);
+[[nodiscard]] int mk_filestore_save(struct mk_env *e, const struct mk_id *deployment,
+                                    struct mk_bytes content);
 
 /* --- clients ---------------------------------------------------------------------------------- */
 

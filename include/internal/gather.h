@@ -66,7 +66,7 @@ int mk_gather_succession(struct mk_node *n, const struct mk_proposal_committee *
                          const struct mk_id *successor, struct mk_fault *reterr);
 /** Can that committee certify a write? Also 0 if the node is not its member, or it is retired.
  * MK_ETIMEDOUT: it is stalled, with the cause and the next command; MK_ENOMAJORITY: not yet. */
-int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,
-                             struct mk_fault *reterr);
+[[nodiscard]] int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,
+                                           struct mk_fault *reterr);
 
 #endif

@@ -35,8 +35,9 @@ int mk_fault_no_variant(struct mk_fault *f, bool is_open, int err);
 
 /** mk_type_of_layout() for a text of mk_layout_at(). It also applies mk_growth_check(). Nothing
  * certifies the additions in such a text, so a proof must not supply it. */
-int mk_type_of_grown_layout(const struct mk_type **ret_key, const struct mk_type **ret,
-                            struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int mk_type_of_grown_layout(const struct mk_type **ret_key, const struct mk_type **ret,
+                                         struct mk_str layout, struct mk_arena *a,
+                                         struct mk_fault *reterr);
 
 enum mk_growth_place {
     MK_GROWTH_VALUE,
@@ -44,7 +45,8 @@ enum mk_growth_place {
     MK_GROWTH_FIXED,     /* a key or a configuration, which may gain only variants */
 };
 /** Does each addition stand where a type can grow? MK_EINVALID with its name and the reason. */
-int mk_growth_check(const struct mk_type *t, enum mk_growth_place place, struct mk_fault *reterr);
+MK_NODISCARD int mk_growth_check(const struct mk_type *t, enum mk_growth_place place,
+                                 struct mk_fault *reterr);
 
 /** The addition with the highest `since` anywhere in t; NULL if there is none, or t is NULL. */
 const struct mk_field *mk_type_newest(const struct mk_type *t);
@@ -65,8 +67,9 @@ const struct mk_field *mk_value_after(const struct mk_type *t, const void *value
 
 /** mk_decode() as by a program whose type ends at `revision`, whatever t's flags say. With `open`
  * it skips later fields, as mk_decode_known() does; without, it rejects them. */
-int mk_decode_at(void *ret, const struct mk_type *t, struct mk_bytes in, uint16_t revision,
-                 bool open, struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_decode_at(void *ret, const struct mk_type *t, struct mk_bytes in,
+                              uint16_t revision, bool open, struct mk_arena *arena,
+                              struct mk_fault *reterr);
 /** Does this error of a decoder say MK_LATER_VARIANT? */
 bool mk_is_later_variant(const struct mk_fault *fault);
 /** Appends the base alone, which a program with the first layout decodes. */
@@ -75,7 +78,7 @@ void mk_encode_base(struct mk_buf *out, const struct mk_type *t, const void *val
 /* The *flat* encoding has every field in its place, as a stock postcard library writes the type.
  * Bindings convert to and from it. It is never stored or sent. */
 void mk_encode_flat(struct mk_buf *out, const struct mk_type *t, const void *value);
-int mk_decode_flat(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_arena *arena,
-                   struct mk_fault *reterr);
+MK_NODISCARD int mk_decode_flat(void *ret, const struct mk_type *t, struct mk_bytes in,
+                                struct mk_arena *arena, struct mk_fault *reterr);
 
 #endif

@@ -23,8 +23,9 @@ struct coa_journal_settings coa_journal_settings_read(struct mk_bytes text, stru
 
 /** Keeps a journal of a member. Call it in the turn of mk_node_add(), or entries are missed.
  * readers is copied, and holds for the whole node. MK_ENOTFOUND: no such member runs; MK_EIO. */
-int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
-                         const struct mk_journal_readers *readers, struct mk_fault *reterr);
+[[nodiscard]] int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
+                                       const struct mk_journal_readers *readers,
+                                       struct mk_fault *reterr);
 
 /** Replaces the readers, and ends the reads of those who are none any more. Copied. */
 void mk_node_set_journal_readers(struct mk_node *n, const struct mk_journal_readers *readers);

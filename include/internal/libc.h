@@ -2,6 +2,8 @@
 #ifndef INTERNAL_LIBC_H
 #define INTERNAL_LIBC_H
 
+#include <mosaik/bytes.h>
+
 #include <stddef.h>
 
 /** Where a shell finds its own descriptors. A script must test that it exists. */
@@ -18,6 +20,6 @@ const char *mk_file_name(const char *path);
 int mk_compare_versions(const char *a, const char *b);
 /** Reads Z, +HH, +HHMM or +HH:MM after any spaces, as seconds east of UTC. Returns what follows it,
  * or NULL. */
-const char *mk_parse_zone(long *ret_s, const char *text);
+MK_NODISCARD const char *mk_parse_zone(long *ret_s, const char *text);
 
 #endif

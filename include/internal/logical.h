@@ -35,7 +35,7 @@ unsigned mk_logical_places(const struct mk_type *t);
 bool mk_logical_print(struct mk_buf *out, const struct mk_type *t, const void *value);
 
 /** Reads a text without its quotes. False: it is not exactly a value of t; nothing is rounded. */
-bool mk_logical_parse(void *ret, const struct mk_type *t, struct mk_str text);
+MK_NODISCARD bool mk_logical_parse(void *ret, const struct mk_type *t, struct mk_str text);
 
 /** Appends a valid text of a logical type, in quotes. */
 void mk_logical_put_example(struct mk_buf *out, const struct mk_type *t);

@@ -15,6 +15,7 @@ struct coa_node_program {
 };
 
 /** Lent from a. False: the text is not a valid node file. */
-bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text, struct mk_arena *a);
+[[nodiscard]] bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text,
+                                         struct mk_arena *a);
 
 #endif

@@ -23,7 +23,7 @@ static inline bool mk_origins_have(struct mk_origins all, struct mk_str origin)
 }
 
 /** Whether it follows MK_ORIGIN_RULE. Anything else would match no page, or, as "null", any. */
-bool coa_origin_is_valid(struct mk_str origin);
+[[nodiscard]] bool coa_origin_is_valid(struct mk_str origin);
 /** The `origins` of a node file's text, in a; none if they are invalid. */
 struct mk_origins coa_origins_read(struct mk_bytes text, struct mk_arena *a);
 

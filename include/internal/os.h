@@ -55,9 +55,9 @@ void mk_os_raise_file_limit(void);
 /* --- files ------------------------------------------------------------------------------------ */
 
 /** Makes a file or directory survive a power cut, which fsync() does not do on macOS. */
-int mk_os_sync(int fd);
+[[nodiscard]] int mk_os_sync(int fd);
 /** The same, but it may skip timestamps. */
-int mk_os_sync_data(int fd);
+[[nodiscard]] int mk_os_sync_data(int fd);
 /** read(), repeated after a signal. */
 ssize_t mk_os_read(int fd, void *out, size_t n);
 /** Copies up to n bytes between the positions of two files. Returns how many; 0 at the end. */
@@ -75,7 +75,7 @@ int mk_os_reopen_terminal(int fd, int flags);
 int mk_os_reopen_uncached(int fd, int flags);
 /** Succeeds if nobody else has the file open, in any process. EAGAIN: somebody has. Another error:
  * the system cannot tell. */
-int mk_os_check_only_opener(int fd);
+[[nodiscard]] int mk_os_check_only_opener(int fd);
 /** A descriptor that only takes up a slot. */
 int mk_os_spare_descriptor(void);
 bool mk_os_is_nfs(int fd);

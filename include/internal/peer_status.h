@@ -180,7 +180,7 @@ struct mk_peer_status {
 extern const struct mk_component_status mk_no_component;
 
 /** Given; NULL if the text is no JSON object. */
-struct mk_peer_status *mk_peer_status_decode(struct mk_bytes text);
+[[nodiscard]] struct mk_peer_status *mk_peer_status_decode(struct mk_bytes text);
 /** The same for a caller that has parsed it for an output; json is shared, and may be NULL. */
 struct mk_peer_status *mk_peer_status_of(const json_t *json);
 /** Asks a node, as mk_node_ask_status(). *ret is given; NULL after an error, or if it is no JSON.

@@ -89,8 +89,9 @@ const char *coa_file_pin_warning(const struct coa_coalition_file *f, const char 
  * the file calls one of these first. MK_EIDENTITY: those keys could be forged. */
 
 /** The committee, operator and trust rule that the component's own file states. */
-int coa_pin_check_config(const struct coa_component *c, struct mk_fault *reterr);
+[[nodiscard]] int coa_pin_check_config(const struct coa_component *c, struct mk_fault *reterr);
 /** The coalition's operator, as the signer of a Chronicle's Deployment. */
-int coa_pin_check_chronicle_record(const struct coa_coalition_file *f, struct mk_fault *reterr);
+[[nodiscard]] int coa_pin_check_chronicle_record(const struct coa_coalition_file *f,
+                                                 struct mk_fault *reterr);
 
 #endif

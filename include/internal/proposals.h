@@ -89,7 +89,7 @@ void mk_proposal_decide(struct mk_proposal_record *io, const struct mk_key *memb
                         uint64_t now_ms, struct mk_arena *a);
 /** Verifies the limits and every signature, but not who is a member. MK_EMALFORMED, MK_ELIMIT,
  * MK_ESIGNATURE. */
-int mk_proposal_verify(const struct mk_proposal_record *r, struct mk_fault *reterr);
+[[nodiscard]] int mk_proposal_verify(const struct mk_proposal_record *r, struct mk_fault *reterr);
 /** NULL: that peer has not decided. */
 const struct mk_proposal_decision *mk_proposal_decision_of(const struct mk_proposal_record *r,
                                                            const struct mk_peer *peer);
@@ -172,8 +172,9 @@ void mk_proposals_each_failed(struct mk_proposals *p,
 int mk_proposals_add(struct mk_proposals *p, const struct mk_proposal_record *r,
                      struct mk_fault *reterr);
 /** Appends the content of a proposal or of its update. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */
-int mk_proposals_read(struct mk_proposals *p, struct mk_buf *out, const struct mk_id *hash,
-                      const struct mk_proposal_content *content);
+[[nodiscard]] int mk_proposals_read(struct mk_proposals *p, struct mk_buf *out,
+                                    const struct mk_id *hash,
+                                    const struct mk_proposal_content *content);
 /** False: it has ended or expired, perhaps since its view was taken. */
 bool mk_proposals_is_open(struct mk_proposals *p, const struct mk_id *hash);
 /** Sets the view's `state`, which is none that ends it, and its `note`. A new note is logged. */

@@ -20,8 +20,9 @@ MK_STRUCT_DECLARE(mk_recovery_part, MK_RECOVERY_PART_TABLE)
 MK_SEQ_DECLARE(mk_recovery_parts, mk_recovery_part) /* one for each committee of the header */
 
 /** The body of such a proposal; lent from a. MK_EMALFORMED. */
-int mk_recovery_parts_read(struct mk_recovery_parts *ret, const struct mk_proposal_header *h,
-                           struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int mk_recovery_parts_read(struct mk_recovery_parts *ret,
+                                         const struct mk_proposal_header *h, struct mk_arena *a,
+                                         struct mk_fault *reterr);
 
 /** One attempt at the recovery of r's i-th committee, as in gather.h. The member signs only while
  * its owner and a quorum agree, but takes part once a quorum of others has signed.

@@ -30,8 +30,8 @@ int mk_execute_once_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struc
                                 uint32_t timeout_ms, struct mk_arena *arena,
                                 struct mk_fault *reterr);
 /** Does a command of n bytes fit MK_COMMAND_MAX? Else MK_ELIMIT, with both numbers. */
-int mk_command_check_size(size_t n, struct mk_fault *reterr);
+[[nodiscard]] int mk_command_check_size(size_t n, struct mk_fault *reterr);
 /** Does the committee give receipts? Else MK_ENOTSUP, with the reason. The bond is bound. */
-int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr);
+[[nodiscard]] int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr);
 
 #endif

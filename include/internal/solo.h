@@ -29,6 +29,7 @@ struct mk_id mk_solo_surfaces_hash(struct mk_solo *s, unsigned first);
 const struct mk_surfaces *mk_solo_surfaces(struct mk_solo *s);
 struct mk_id mk_solo_hash(struct mk_solo *s);
 void mk_solo_snapshot(struct mk_solo *s, struct mk_buf *out);
-int mk_solo_restore(struct mk_solo *s, struct mk_bytes snapshot, struct mk_fault *reterr);
+[[nodiscard]] int mk_solo_restore(struct mk_solo *s, struct mk_bytes snapshot,
+                                  struct mk_fault *reterr);
 
 #endif

@@ -30,8 +30,8 @@ struct mk_stored_files {
 /** Verifies each against its hash, in the directory of the replay. It blocks. */
 void mk_replay_check_files(struct mk_replay *r, struct mk_stored_files *ret);
 /** As mk_filestore_load(), for a file of which only the hash is known. */
-int mk_filestore_load_hash(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
-                           const struct mk_id *hash);
+[[nodiscard]] int mk_filestore_load_hash(struct mk_env *e, struct mk_buf *out,
+                                         const struct mk_id *deployment, const struct mk_id *hash);
 /** "2 of 40 files are missing or damaged: HASH-SIZE, HASH-SIZE"; lent from a. */
 const char *mk_stored_files_text(const struct mk_stored_files *f, struct mk_arena *a);
 

@@ -81,9 +81,9 @@ const struct mk_certificate *mk_answer_certificate(const struct mk_answer_proof 
 struct mk_id mk_answer_commit(const struct mk_answer_items *p, size_t i);
 /** Verifies a proof offline, as mk_proof_check() of proof.h does. *ret_members is the size of the
  * roster that signed. MK_EREFUSED: it is for another surface or deployment; MK_ESIGNATURE. */
-int mk_answer_check(unsigned *ret_members, const struct mk_answer_proof *p,
-                    const struct mk_reference *anchor, const struct mk_surface_spec *spec,
-                    struct mk_fault *reterr);
+MK_NODISCARD int mk_answer_check(unsigned *ret_members, const struct mk_answer_proof *p,
+                                 const struct mk_reference *anchor,
+                                 const struct mk_surface_spec *spec, struct mk_fault *reterr);
 
 /* --- the archive ------------------------------------------------------------------------------ */
 

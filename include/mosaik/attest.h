@@ -135,7 +135,8 @@ struct mk_quote {
 /** Parses; bytes are borrowed as long as ret is used. No signature is looked at.
  * 0; MK_ELIMIT over MK_QUOTE_MAX; MK_EMALFORMED; MK_ENOTSUP (version, key type, tee, outer
  * certification data that we do not know). */
-int mk_quote_parse(struct mk_quote *ret, struct mk_bytes bytes, struct mk_fault *reterr);
+MK_NODISCARD int mk_quote_parse(struct mk_quote *ret, struct mk_bytes bytes,
+                                struct mk_fault *reterr);
 
 /** Appends the header and body as they are signed: version, tee and body type are taken from the
  * fields, the rest of the header from q->header. For builders: sign this, fill in q->signature,
@@ -219,8 +220,9 @@ enum mk_tcb_status {
     MK_TCB_STATUS_MAP(MK_TCB_STATUS_X)
 #undef MK_TCB_STATUS_X
 };
-const char *mk_tcb_status_name(enum mk_tcb_status s);                 /* "UpToDate" */
-int mk_tcb_status_parse(enum mk_tcb_status *ret, struct mk_str name); /* MK_ENOTFOUND */
+const char *mk_tcb_status_name(enum mk_tcb_status s); /* "UpToDate" */
+MK_NODISCARD int mk_tcb_status_parse(enum mk_tcb_status *ret,
+                                     struct mk_str name); /* MK_ENOTFOUND */
 
 enum mk_quote_chain { MK_QUOTE_CHAIN_OK, MK_QUOTE_CHAIN_REFUSED, MK_QUOTE_CHAIN_ABSENT };
 
@@ -287,8 +289,9 @@ struct mk_published {
  * measurements: { "0": { expected: hex }, .. } }, register 0 being MR_TD and 1 to 4 RTMR0 to
  * RTMR3. Entries of other attestation types than dcap-tdx are skipped. ret is an array of
  * *ret_n items in the arena. MK_EMALFORMED, MK_ELIMIT. */
-int mk_published_parse(struct mk_published **ret, size_t *ret_n, struct mk_arena *arena,
-                       struct mk_bytes json, struct mk_fault *reterr);
+MK_NODISCARD int mk_published_parse(struct mk_published **ret, size_t *ret_n,
+                                    struct mk_arena *arena, struct mk_bytes json,
+                                    struct mk_fault *reterr);
 
 /** The result of replaying an event log. */
 struct mk_eventlog_result {

@@ -12,10 +12,10 @@ extern "C" {
 /** Appends the text, without line breaks or a terminator. */
 void mk_base64_put(struct mk_buf *out, struct mk_bytes in);
 /** Appends the bytes, or nothing: MK_EMALFORMED unless mk_base64_put() would give this text. */
-int mk_base64_get(struct mk_buf *out, struct mk_str text);
+MK_NODISCARD int mk_base64_get(struct mk_buf *out, struct mk_str text);
 /** The same two with the URL alphabet and no padding (RFC 7515 section 2). */
 void mk_base64url_put(struct mk_buf *out, struct mk_bytes in);
-int mk_base64url_get(struct mk_buf *out, struct mk_str text);
+MK_NODISCARD int mk_base64url_get(struct mk_buf *out, struct mk_str text);
 
 #ifdef __cplusplus
 }

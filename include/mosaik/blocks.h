@@ -60,8 +60,8 @@ typedef int (*mk_source_parser)(void *arg, struct mk_reader *in, struct mk_fault
 /** Parses the next record, and consumes what parse has read. If parse returns MK_EMALFORMED, it is
  * called again with twice the window, until it has seen all that is left; so it must undo or redo
  * its work. Returns the last result of parse, or an error of `read`. */
-int mk_source_parse(struct mk_source *s, mk_source_parser parse, void *arg,
-                    struct mk_fault *reterr);
+MK_NODISCARD int mk_source_parse(struct mk_source *s, mk_source_parser parse, void *arg,
+                                 struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

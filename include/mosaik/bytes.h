@@ -10,6 +10,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Marks a function that verifies, decodes or stores. A program in C23 or C++17 can define
+ * MK_CHECK_RESULTS, and is then warned wherever it ignores the result of one. */
+#ifdef MK_CHECK_RESULTS
+#define MK_NODISCARD [[nodiscard]]
+#else
+#define MK_NODISCARD
+#endif
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -50,7 +58,7 @@ struct mk_str mk_str_cut(struct mk_str *s, char separator);
 /** s without the spaces, tabs and line ends at both of its ends. */
 struct mk_str mk_str_trim(struct mk_str s);
 /** Parses a decimal number. MK_EMALFORMED: no digit, anything but digits, or more than max. */
-int mk_str_u64(uint64_t *ret, struct mk_str digits, uint64_t max);
+MK_NODISCARD int mk_str_u64(uint64_t *ret, struct mk_str digits, uint64_t max);
 
 /** A growing buffer. All zero is a valid empty one. */
 struct mk_buf {
@@ -109,10 +117,10 @@ char *mk_hex(char *out, const void *p, size_t n);
  * Pass it as an argument, and do not keep it. */
 #define MK_HEX(idp) mk_hex((char[2 *sizeof(idp)->b + 1]){0}, (idp)->b, sizeof(idp)->b)
 /** Exactly 2n hex digits of either case. MK_EMALFORMED otherwise. */
-int mk_unhex(void *out, size_t n, const char *digits, size_t n_digits);
+MK_NODISCARD int mk_unhex(void *out, size_t n, const char *digits, size_t n_digits);
 
 /** Well-formed, without surrogates and overlong forms. */
-bool mk_utf8_valid(const void *p, size_t n);
+MK_NODISCARD bool mk_utf8_valid(const void *p, size_t n);
 
 /** The smaller of two unsigned numbers. */
 static inline uint64_t mk_min(uint64_t a, uint64_t b)

@@ -31,9 +31,11 @@ struct mk_certified_entry {
 };
 /** Are these exactly the entries of the anchor's map `spec`, in any order? Pure. MK_ESIGNATURE:
  * they are not, or a signature does not hold. Other errors as mk_proof_check(). */
-int mk_certified_map_check(const struct mk_certified *c, const struct mk_reference *anchor,
-                           const struct mk_surface_spec *spec, const struct mk_certified_entry *v,
-                           size_t n, struct mk_fault *reterr);
+MK_NODISCARD int mk_certified_map_check(const struct mk_certified *c,
+                                        const struct mk_reference *anchor,
+                                        const struct mk_surface_spec *spec,
+                                        const struct mk_certified_entry *v, size_t n,
+                                        struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -195,14 +195,16 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
 
 /** Writes and blocks (network.h). Returns 0 and *ret, MK_EREFUSED with the rule, or an error of
  * mk_execute_wait(). */
-int mk_collection_write_wait(struct mk_bond *b, const struct mk_surface_spec *spec,
-                             const struct mk_op *op, enum mk_step step, uint32_t timeout_ms,
-                             struct mk_written *ret, struct mk_fault *reterr);
+MK_NODISCARD int mk_collection_write_wait(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                          const struct mk_op *op, enum mk_step step,
+                                          uint32_t timeout_ms, struct mk_written *ret,
+                                          struct mk_fault *reterr);
 /** Appends the command for a write, to be passed to mk_execute(). */
 void mk_collection_command_put(struct mk_buf *out, const struct mk_surface_spec *spec,
                                const struct mk_op *op);
 /** Decodes the answer of an outcome. MK_EMALFORMED: it is not from a collections machine. */
-int mk_written_read(struct mk_written *ret, struct mk_bytes answer, struct mk_fault *reterr);
+MK_NODISCARD int mk_written_read(struct mk_written *ret, struct mk_bytes answer,
+                                 struct mk_fault *reterr);
 
 /* --- following from outside ------------------------------------------------------------------ */
 /* As for a map (map.h): a snapshot, then changes in order. Each certified head is checked against

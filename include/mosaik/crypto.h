@@ -32,8 +32,9 @@ void mk_hkdf_sha256(uint8_t *ret, size_t n, struct mk_bytes secret, struct mk_by
 struct mk_id mk_tagged(const char *tag, const struct mk_bytes *parts, size_t n);
 
 /** Verifies what mk_host_sign() signed on that peer's node: tag || deployment || record. */
-int mk_verify_record(const struct mk_peer *peer, const char *tag, const struct mk_id *deployment,
-                     struct mk_bytes record, const struct mk_signature *sig);
+MK_NODISCARD int mk_verify_record(const struct mk_peer *peer, const char *tag,
+                                  const struct mk_id *deployment, struct mk_bytes record,
+                                  const struct mk_signature *sig);
 
 /** RFC 7748.
  *  secret  any 32 bytes; borrowed.
@@ -54,8 +55,8 @@ void mk_x25519_of_key(uint8_t ret[32], const struct mk_key *k);
  * out. */
 void mk_seal(struct mk_buf *out, const uint8_t key[32], struct mk_bytes data,
              struct mk_bytes plain);
-int mk_unseal(struct mk_buf *out, const uint8_t key[32], struct mk_bytes data,
-              struct mk_bytes sealed);
+MK_NODISCARD int mk_unseal(struct mk_buf *out, const uint8_t key[32], struct mk_bytes data,
+                           struct mk_bytes sealed);
 /** Adds (XOR) the key stream to io. counter is the first block's, big-endian, and wraps. */
 void mk_aes128_ctr(uint8_t *io, size_t n, const uint8_t key[16], const uint8_t counter[16]);
 
@@ -86,7 +87,7 @@ extern const struct mk_suite mk_ristretto255, mk_ed25519, mk_secp256k1, mk_bls_g
 /** Returns 0, because every build has every suite.
  *
  * Up to 0.3.0 a build could lack BLS12-381, and this returned MK_ENOTSUP. */
-int mk_suite_check(const struct mk_suite *s, struct mk_fault *reterr);
+MK_NODISCARD int mk_suite_check(const struct mk_suite *s, struct mk_fault *reterr);
 
 /** Little-endian in every suite, and below its order. */
 struct mk_scalar {
@@ -99,7 +100,8 @@ void mk_scalar_do(const struct mk_suite *s, struct mk_scalar *ret, const struct 
                   char op, const struct mk_scalar *b);
 /** As the suite's standards write a scalar: little-endian for ristretto255 and ed25519, big-endian
  * for the others. MK_EMALFORMED: it is not below the order. */
-int mk_scalar_decode(const struct mk_suite *s, struct mk_scalar *ret, const uint8_t b[32]);
+MK_NODISCARD int mk_scalar_decode(const struct mk_suite *s, struct mk_scalar *ret,
+                                  const uint8_t b[32]);
 void mk_scalar_encode(const struct mk_suite *s, uint8_t ret[32], const struct mk_scalar *k);
 
 /** A point of one suite. All zero is the identity of each, so a sum may start from there. */
@@ -111,7 +113,7 @@ struct mk_point {
 size_t mk_point_len(const struct mk_suite *s);
 /** MK_EMALFORMED unless b is the canonical encoding of a point of the group, and not the identity.
  */
-int mk_point_decode(const struct mk_suite *s, struct mk_point *ret, const uint8_t *b);
+MK_NODISCARD int mk_point_decode(const struct mk_suite *s, struct mk_point *ret, const uint8_t *b);
 /** The identity gets its standard encoding (secp256k1: 33 zeros), which does not decode. */
 void mk_point_encode(const struct mk_suite *s, uint8_t *ret, const struct mk_point *p);
 /** Equal points need not be equal in memory. */
@@ -139,8 +141,8 @@ bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
 /** ECVRF-EDWARDS25519-SHA512-TAI (RFC 9381) with key validation. MK_EMALFORMED: key or proof does
  * not decode, or the key is of small order; MK_ESIGNATURE: it is not a proof for this key and
  * alpha. */
-int mk_vrf_verify(uint8_t ret_beta[64], const uint8_t key[32], struct mk_bytes alpha,
-                  const uint8_t proof[80]);
+MK_NODISCARD int mk_vrf_verify(uint8_t ret_beta[64], const uint8_t key[32], struct mk_bytes alpha,
+                               const uint8_t proof[80]);
 /** Makes the proof and beta under key->peer. Give the VRF a key that signs nothing else. */
 void mk_vrf_prove(uint8_t ret_proof[80], uint8_t ret_beta[64], const struct mk_key *key,
                   struct mk_bytes alpha);
@@ -153,7 +155,8 @@ void mk_evm_sign(uint8_t ret[65], const uint8_t key[32], const uint8_t digest[32
 /** Recovers the signer's address, which the caller must compare. A signature has one accepted form,
  * the one above (add 27 to a transaction's y parity). MK_EMALFORMED: another v, a high s, r or s
  * not below the order; MK_ESIGNATURE: no key fits. */
-int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32], const uint8_t sig[65]);
+MK_NODISCARD int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32],
+                                const uint8_t sig[65]);
 
 /** Appends the RSASSA-PKCS1-v1_5 signature with SHA-256, as raw bytes. pem holds a private key,
  * PKCS #8 or #1. It takes milliseconds. MK_EMALFORMED: there is none, or it is encrypted;

@@ -293,16 +293,16 @@ size_t mk_encoded_len(const struct mk_type *t, const void *value);
  * arena, which may be NULL for a type that has no sequence in it. MK_EMALFORMED, with the offset,
  * field and rule in reterr, for every input that the specification rejects; MK_ELIMIT for a named
  * limit. */
-int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_arena *arena,
-              struct mk_fault *reterr);
+MK_NODISCARD int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes in,
+                           struct mk_arena *arena, struct mk_fault *reterr);
 /** The same for a value, item or answer of an organism whose revision may be later than the type:
  * it skips fields that were added after those of t. A later variant is MK_EMALFORMED. */
-int mk_decode_known(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_arena *arena,
-                    struct mk_fault *reterr);
+MK_NODISCARD int mk_decode_known(void *ret, const struct mk_type *t, struct mk_bytes in,
+                                 struct mk_arena *arena, struct mk_fault *reterr);
 
 /** Checks a value that did not come through mk_decode (a config from a file or
  * compiled in): limits, sortedness, names, UTF-8. */
-int mk_validate(const struct mk_type *t, const void *value, struct mk_fault *reterr);
+MK_NODISCARD int mk_validate(const struct mk_type *t, const void *value, struct mk_fault *reterr);
 /** A deep copy of a valid value; what it points to is lent from the arena. */
 void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena);
 
@@ -325,8 +325,9 @@ struct mk_id mk_schema_digest_pair(const struct mk_type *k, const struct mk_type
 /** The type that a layout describes, "T" or "K>V" (*ret_key is NULL for "T"): its values decode,
  * encode and print like those of a compiled one, without its limits and its order. Built in a, and
  * lent from it. MK_EMALFORMED with the offset and the rule. Either result may be NULL. */
-int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret,
-                      struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret,
+                                   struct mk_str layout, struct mk_arena *a,
+                                   struct mk_fault *reterr);
 
 /* --- wire pieces, for framings that are not a datum ----------------------- */
 

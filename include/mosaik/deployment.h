@@ -16,7 +16,7 @@ void mk_deployment_message(struct mk_buf *out, const struct mk_deployment *d);
 void mk_deployment_sign(struct mk_deployment *d, const struct mk_key *key);
 /** 0 if the operator that d names has signed it; else MK_ESIGNATURE. The caller decides whether it
  * trusts that operator. */
-int mk_deployment_verify(const struct mk_deployment *d);
+MK_NODISCARD int mk_deployment_verify(const struct mk_deployment *d);
 
 /* A Deployment that states a trust has the same layout, since commands and proofs embed it. Its
  * last address is "trust/RULE/EPOCH/STABLE ID", and its stable_id is derived from the component's.

@@ -29,9 +29,10 @@ struct mk_event {
 
 /** Folds a log, and lists its ret->n_extended events, lent from the arena. The errors are
  * those of mk_eventlog_replay(). */
-int mk_eventlog_read(struct mk_eventlog_result *ret, const struct mk_event **ret_events,
-                     struct mk_bytes log, enum mk_eventlog_kind kind, struct mk_arena *arena,
-                     struct mk_fault *reterr);
+MK_NODISCARD int mk_eventlog_read(struct mk_eventlog_result *ret,
+                                  const struct mk_event **ret_events, struct mk_bytes log,
+                                  enum mk_eventlog_kind kind, struct mk_arena *arena,
+                                  struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

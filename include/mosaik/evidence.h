@@ -122,8 +122,8 @@ struct mk_evidence_book {
 void mk_evidence_book_done(struct mk_evidence_book *b);
 void mk_evidence_book_snapshot(const struct mk_evidence_book *b, struct mk_buf *out);
 /** Restores a snapshot into an empty b, parsing strictly. MK_EMALFORMED. */
-int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapshot,
-                             struct mk_fault *reterr);
+MK_NODISCARD int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapshot,
+                                          struct mk_fault *reterr);
 
 /** Resolves one piece. The result depends only on the book, the anchor and the evidence.
  *   0             *ret is filled; the book records what was learned.

@@ -74,8 +74,8 @@ void mk_excerpt_cancel(struct mk_excerpt_fetch *f);
  *   MK_EMALFORMED  it has no items, or its proof is damaged.
  *   MK_EREFUSED    it is for another stream, deployment or content.
  *   MK_ESIGNATURE  a signature or a hash does not hold; reterr says which. */
-int mk_excerpt_check(const struct mk_excerpt *e, const struct mk_surface_spec *spec,
-                     const struct mk_reference *anchor, struct mk_fault *reterr);
+MK_NODISCARD int mk_excerpt_check(const struct mk_excerpt *e, const struct mk_surface_spec *spec,
+                                  const struct mk_reference *anchor, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

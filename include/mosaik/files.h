@@ -40,18 +40,18 @@ bool mk_files_exists(struct mk_env *e, const char *path, unsigned flags);
 /** Appends a regular file to out, which grows once, so wiping it leaves no copy of a secret.
  * MK_ENOTFOUND; MK_ELIMIT: it has more than max bytes; MK_EINVALID: it is not a regular file, or is
  * a secret that others may read; MK_EIO. reterr names the path. */
-int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
-                  size_t max, struct mk_fault *reterr);
+MK_NODISCARD int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path,
+                               unsigned flags, size_t max, struct mk_fault *reterr);
 /** Replaces a file durably and atomically, and creates its parent folders. MK_EINVALID: something
  * other than a regular file is there; MK_ENOSPACE, MK_EIO. */
-int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
-                   struct mk_fault *reterr);
+MK_NODISCARD int mk_files_write(struct mk_env *e, const char *path, unsigned flags,
+                                struct mk_bytes content, struct mk_fault *reterr);
 /** The same without a loop, with the mode of a new file, and in a folder that exists (else
  * MK_ENOTFOUND). */
-int mk_files_store(const char *path, unsigned flags, unsigned mode, struct mk_bytes content,
-                   struct mk_fault *reterr);
+MK_NODISCARD int mk_files_store(const char *path, unsigned flags, unsigned mode,
+                                struct mk_bytes content, struct mk_fault *reterr);
 /** Makes the name of a new file or folder durable, by syncing its folder. False: see errno. */
-bool mk_files_sync_name(const char *path);
+MK_NODISCARD bool mk_files_sync_name(const char *path);
 /** Removes a file or an empty folder if it can. A crash may bring it back. */
 void mk_files_remove(struct mk_env *e, const char *path, unsigned flags);
 

@@ -42,8 +42,8 @@ bool mk_peer_among(const struct mk_peer *peer, const struct mk_peer *v, size_t n
 char *mk_id_hex(const struct mk_id *a, char out[MK_ID_HEX]);
 char *mk_peer_hex(const struct mk_peer *a, char out[MK_ID_HEX]);
 /** Parses exactly 64 hex digits of either case. MK_EMALFORMED. */
-int mk_id_unhex(struct mk_id *ret, struct mk_str digits);
-int mk_peer_unhex(struct mk_peer *ret, struct mk_str digits);
+MK_NODISCARD int mk_id_unhex(struct mk_id *ret, struct mk_str digits);
+MK_NODISCARD int mk_peer_unhex(struct mk_peer *ret, struct mk_str digits);
 
 /** H(x): BLAKE3, 32 bytes. */
 struct mk_id mk_hash(struct mk_bytes x);

@@ -73,8 +73,8 @@ const struct mk_issuer_source *mk_issuer_book_source(const struct mk_issuer_book
 int mk_issuer_book_revoke(struct mk_issuer_book *b, struct mk_bytes signed_revocations,
                           uint64_t now_ms, struct mk_fault *reterr);
 /** Verifies only the signatures of such a list, and stores nothing. */
-int mk_issuer_book_verify(const struct mk_issuer_book *b, struct mk_bytes signed_revocations,
-                          struct mk_fault *reterr);
+MK_NODISCARD int mk_issuer_book_verify(const struct mk_issuer_book *b,
+                                       struct mk_bytes signed_revocations, struct mk_fault *reterr);
 /** Does it hold a roster of that root? */
 bool mk_issuer_book_knows(const struct mk_issuer_book *b, const struct mk_id *root);
 /** The number of lists accepted so far. It changes whenever a ticket may have been revoked. */

@@ -111,8 +111,8 @@ void mk_journal_close(struct mk_journal_reader *r);
  *   MK_ESIGNATURE  the journals are false; reterr says how.
  *   MK_ECONFLICT   the cursor is of another history, such as one that a restore has undone.
  *   MK_ETIMEDOUT, MK_EUNREACHABLE, MK_ECANCELED, MK_ECLOSED */
-int mk_journal_read_wait(struct mk_journal_reader *r, struct mk_journal_page *ret,
-                         const struct mk_journal_step *step, struct mk_fault *reterr);
+MK_NODISCARD int mk_journal_read_wait(struct mk_journal_reader *r, struct mk_journal_page *ret,
+                                      const struct mk_journal_step *step, struct mk_fault *reterr);
 
 /** Caller-allocated; it must stay in place until its cb or mk_journal_close(). */
 struct mk_journal_reading {
@@ -121,8 +121,8 @@ struct mk_journal_reading {
                const struct mk_fault *fault);
 };
 /** The same without blocking. 0 and later cb; MK_EEXISTS: a read is under way. */
-int mk_journal_read(struct mk_journal_reader *r, struct mk_journal_reading *x,
-                    const struct mk_journal_step *step);
+MK_NODISCARD int mk_journal_read(struct mk_journal_reader *r, struct mk_journal_reading *x,
+                                 const struct mk_journal_step *step);
 
 /** Names the last host whose journal did not verify, and says why; lent. NULL: none was left. */
 const struct mk_fault *mk_journal_warning(const struct mk_journal_reader *r);

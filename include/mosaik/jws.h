@@ -29,7 +29,7 @@ enum mk_jws_alg {
 };
 
 /** By its exact name. MK_ENOTSUP for every other one (also HS256 and none). */
-int mk_jws_alg_parse(enum mk_jws_alg *ret, struct mk_str name);
+MK_NODISCARD int mk_jws_alg_parse(enum mk_jws_alg *ret, struct mk_str name);
 /** Its exact name, static. */
 const char *mk_jws_alg_name(enum mk_jws_alg alg);
 /** Bytes of a key: 32 for EdDSA, else of the SEC1 compressed point. */
@@ -45,8 +45,8 @@ size_t mk_jws_key_len(enum mk_jws_alg alg);
  * certificates in it are ignored. An empty part is refused.
  * 0; MK_ELIMIT over MK_JWS_MAX; MK_EMALFORMED; MK_EREFUSED (algorithm, crit);
  * MK_EINVALID (the verifier's key is invalid); MK_ESIGNATURE. */
-int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token, enum mk_jws_alg alg,
-                  struct mk_bytes key, struct mk_fault *reterr);
+MK_NODISCARD int mk_jws_verify(struct mk_buf *ret_payload, struct mk_bytes token,
+                               enum mk_jws_alg alg, struct mk_bytes key, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -45,8 +45,8 @@ int mk_jwt_keys_allow(struct mk_jwt_keys *k, struct mk_str alg, struct mk_fault 
 
 /** Verifies a compact JWS under any key of the set that its alg fits; the payload, whatever it is,
  * is appended on success. MK_EMALFORMED, MK_EREFUSED, MK_ESIGNATURE with the reason. */
-int mk_jwt_verify(const struct mk_jwt_keys *k, struct mk_buf *ret_payload, struct mk_bytes token,
-                  struct mk_fault *reterr);
+MK_NODISCARD int mk_jwt_verify(const struct mk_jwt_keys *k, struct mk_buf *ret_payload,
+                               struct mk_bytes token, struct mk_fault *reterr);
 
 /* --- judging -------------------------------------------------------------------------------- */
 

@@ -23,11 +23,12 @@ void mk_key_done(struct mk_key *k);
 /** Signs the message as given; the caller adds any domain tag. */
 void mk_sign(const struct mk_key *k, struct mk_bytes message, struct mk_signature *ret);
 /** 0 or MK_ESIGNATURE. */
-int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig);
+MK_NODISCARD int mk_verify(const struct mk_peer *peer, struct mk_bytes message,
+                           const struct mk_signature *sig);
 
 /** The key file: one line of text, "mosaik-ed25519-key-v1 <64 hex digits of the seed>\n".
  * Parsing wipes what it copied. MK_EMALFORMED with the rule in reterr. */
-int mk_key_parse(struct mk_key *ret, struct mk_bytes file, struct mk_fault *reterr);
+MK_NODISCARD int mk_key_parse(struct mk_key *ret, struct mk_bytes file, struct mk_fault *reterr);
 void mk_key_format(const struct mk_key *k, struct mk_buf *out); /* wipe out afterwards */
 
 /** Zeroes memory in a way that the compiler cannot optimise away. */

@@ -78,8 +78,8 @@ int mk_lease_wait(struct mk_lease *l, uint32_t timeout_ms, struct mk_fault *rete
 int mk_lease_grant_wait(struct mk_bond *b, uint32_t ttl_ms, uint32_t timeout_ms,
                         struct mk_lease_info *ret, struct mk_fault *reterr);
 /** Restarts the lease's ttl. MK_EREFUSED: another peer holds it. */
-int mk_lease_keep_alive_wait(struct mk_bond *b, uint64_t id, uint32_t timeout_ms,
-                             struct mk_lease_info *ret, struct mk_fault *reterr);
+MK_NODISCARD int mk_lease_keep_alive_wait(struct mk_bond *b, uint64_t id, uint32_t timeout_ms,
+                                          struct mk_lease_info *ret, struct mk_fault *reterr);
 /** Tells how long it has to live, and changes nothing. */
 int mk_lease_ttl_wait(struct mk_bond *b, uint64_t id, uint32_t timeout_ms,
                       struct mk_lease_info *ret, struct mk_fault *reterr);

@@ -44,7 +44,7 @@ void mk_linear_free(struct mk_linear *h); /* NULL is fine */
  * after the other). Maps whose process is not a number are skipped. Call it once per history.
  *
  * 0; MK_EMALFORMED with line and rule; MK_ELIMIT. */
-int mk_linear_parse(struct mk_linear *h, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int mk_linear_parse(struct mk_linear *h, struct mk_str text, struct mk_fault *reterr);
 
 enum mk_linear_kind {
     MK_LINEAR_READ,    /* a: the answer */

@@ -40,7 +40,8 @@ uint64_t mk_map_time_ms(const struct mk_map *m); /* machine time of the newest c
 size_t mk_map_size(const struct mk_map *m);
 /** Gets the value of a key, lent until the loop is entered again. MK_ENOTFOUND: it is absent,
  * or the map is not synced. */
-int mk_map_read(const struct mk_map *m, struct mk_bytes key, struct mk_bytes *ret_value);
+MK_NODISCARD int mk_map_read(const struct mk_map *m, struct mk_bytes key,
+                             struct mk_bytes *ret_value);
 /** Iterates in the order of H(key). Start with *cursor zero; returns false at the end. Lent as
  * above. */
 bool mk_map_each(const struct mk_map *m, struct mk_id *cursor, struct mk_bytes *ret_key,

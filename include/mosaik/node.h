@@ -243,8 +243,9 @@ int mk_node_transfer(struct mk_network *n, struct mk_str address, const struct m
 /** Asks a committee to take the hash of its state at one entry, on every member; each shows it in
  * its status under this nonce (a random one), with the entry's index. As above; MK_ENOTSUP: not
  * every member supports it (an upgrade is under way), reterr says which. */
-int mk_node_check(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
-                  uint64_t nonce, uint32_t timeout_ms, struct mk_fault *reterr);
+MK_NODISCARD int mk_node_check(struct mk_network *n, struct mk_str address,
+                               const struct mk_id *deployment, uint64_t nonce, uint32_t timeout_ms,
+                               struct mk_fault *reterr);
 /** Recovers a committee whose majority lost their logs, continuing from the log of the member at
  * address. Writes that this member lacks are lost, acknowledged or not. The network's key must be
  * the operator's. Blocks. 0: it is on its way; MK_ENOMAJORITY: not every member is linked to that

@@ -19,7 +19,7 @@ extern "C" {
 char *mk_page_token(const struct mk_key *key, uint64_t expires_s, char out[MK_PAGE_TOKEN_TEXT]);
 /** 0; MK_EMALFORMED: the text is not a token; MK_ESIGNATURE: it was not made with this key;
  * MK_ESTALE: it has expired at now_s. */
-int mk_page_token_check(const struct mk_key *key, struct mk_str token, uint64_t now_s);
+MK_NODISCARD int mk_page_token_check(const struct mk_key *key, struct mk_str token, uint64_t now_s);
 
 #ifdef __cplusplus
 }

@@ -93,14 +93,15 @@ struct mk_proven {
  *   MK_ESIGNATURE  a signature or a hash does not hold; reterr says which.
  *   MK_ESTALE      it is valid, but older than the rules allow.
  *   MK_EINVALID    the anchor has neither a roster nor an operator. */
-int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk_reference *anchor,
-                   const struct mk_proof_rules *rules, struct mk_arena *arena,
-                   struct mk_fault *reterr);
+MK_NODISCARD int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof,
+                                const struct mk_reference *anchor,
+                                const struct mk_proof_rules *rules, struct mk_arena *arena,
+                                struct mk_fault *reterr);
 
 /** Decodes a proof and verifies nothing: for choosing the anchor. Lent as above. MK_EMALFORMED,
  * MK_ELIMIT. */
-int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
-                    struct mk_fault *reterr);
+MK_NODISCARD int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof,
+                                 struct mk_arena *arena, struct mk_fault *reterr);
 /** Appends the bytes that mk_proof_decode() reads. */
 void mk_proof_encode(struct mk_buf *out, const struct mk_proof *p);
 

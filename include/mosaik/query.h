@@ -106,15 +106,16 @@ struct mk_proven_answer {
 /** Verifies a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
  * from proof and arena. Returns 0 for the proof of a refusal too. Errors as mk_proof_check();
  * MK_EREFUSED also for another query or caller. */
-int mk_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
-                         const struct mk_reference *anchor, const struct mk_query_rules *rules,
-                         struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
+                                      const struct mk_reference *anchor,
+                                      const struct mk_query_rules *rules, struct mk_arena *arena,
+                                      struct mk_fault *reterr);
 
 /** Does it begin like an answer's proof, as opposed to a look-up's or a page's? */
 bool mk_is_query_proof(struct mk_bytes proof);
 /** Decodes a proof and verifies nothing, as mk_proof_decode(). */
-int mk_query_proof_decode(struct mk_query_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
-                          struct mk_fault *reterr);
+MK_NODISCARD int mk_query_proof_decode(struct mk_query_proof *ret, struct mk_bytes proof,
+                                       struct mk_arena *arena, struct mk_fault *reterr);
 /** Appends the bytes that mk_query_proof_decode() reads. */
 void mk_query_proof_encode(struct mk_buf *out, const struct mk_query_proof *p);
 

@@ -48,7 +48,7 @@ struct mk_sort_key {
 
 /** May t be the key type of an ordered map? MK_EINVALID: a revision has added a field or a variant
  * to it, so a reader with the earlier type could not sort its keys. */
-int mk_sort_key_type_check(const struct mk_type *t, struct mk_fault *reterr);
+MK_NODISCARD int mk_sort_key_type_check(const struct mk_type *t, struct mk_fault *reterr);
 /** The sort key of pc(K). MK_EMALFORMED: key is not a value of t. MK_ELIMIT: it is too long. Only
  * t's layout counts, not the limits that a compiled type adds to it. */
 int mk_sort_key_of(struct mk_sort_key *ret, const struct mk_type *t, struct mk_bytes key,
@@ -61,8 +61,8 @@ int mk_sort_key_prefix(struct mk_sort_key *ret, const struct mk_type *t, struct 
                        bool partial, struct mk_fault *reterr);
 /** The same from JSON: a whole key, or for a struct an object with its leading fields, as in
  * {"owner": "alice"}. MK_EMALFORMED or MK_ELIMIT, with a text for the user. */
-int mk_sort_key_of_json(struct mk_sort_key *ret, const struct mk_type *t, struct mk_str json,
-                        bool partial, struct mk_fault *reterr);
+MK_NODISCARD int mk_sort_key_of_json(struct mk_sort_key *ret, const struct mk_type *t,
+                                     struct mk_str json, bool partial, struct mk_fault *reterr);
 
 /* --- ranges ----------------------------------------------------------------------------------- */
 
@@ -152,9 +152,9 @@ int mk_range_prove(const struct mk_view *v, struct mk_range_proof *ret, const st
 /** Verifies that proof->entries are the first page of the range, in the ordered map with this state
  * root and key type. Pure. *ret_more: the range has further entries, whatever its limit is.
  * MK_ESIGNATURE: the proof is not valid; reterr says why. */
-int mk_range_proof_check(bool *ret_more, const struct mk_id *root, const struct mk_type *key,
-                         const struct mk_range *r, const struct mk_range_proof *proof,
-                         struct mk_fault *reterr);
+MK_NODISCARD int mk_range_proof_check(bool *ret_more, const struct mk_id *root,
+                                      const struct mk_type *key, const struct mk_range *r,
+                                      const struct mk_range_proof *proof, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

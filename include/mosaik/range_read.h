@@ -46,9 +46,10 @@ struct mk_range_page {
 /** Reads one page, and blocks. *ret is lent from the arena. An empty range is not an error.
  * MK_EINVALID: spec is not of an ordered map. MK_ELIMIT: a bound is too long, or the roster changed
  * too often for a proof. Other errors are those of mk_collection_lookup_wait(). */
-int mk_range_read_wait(struct mk_bond *b, struct mk_range_page *ret,
-                       const struct mk_surface_spec *spec, const struct mk_range_request *request,
-                       struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_range_read_wait(struct mk_bond *b, struct mk_range_page *ret,
+                                    const struct mk_surface_spec *spec,
+                                    const struct mk_range_request *request, struct mk_arena *arena,
+                                    struct mk_fault *reterr);
 
 /** Caller-allocated; it must stay in place until its cb or mk_range_reading_cancel(). */
 struct mk_range_reading {
@@ -59,8 +60,9 @@ struct mk_range_reading {
 };
 /** The same without blocking. spec is borrowed, request copied. 0 and later cb; else
  * MK_EUNREACHABLE (not bound yet), MK_EINVALID, MK_ELIMIT, MK_EFULL or MK_ECLOSED. */
-int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk_surface_spec *spec,
-                  const struct mk_range_request *request);
+MK_NODISCARD int mk_range_read(struct mk_bond *b, struct mk_range_reading *r,
+                               const struct mk_surface_spec *spec,
+                               const struct mk_range_request *request);
 /** No cb follows. Safe on a zeroed or finished one. */
 void mk_range_reading_cancel(struct mk_range_reading *r);
 
@@ -104,9 +106,10 @@ struct mk_proven_page {
 
 /** Verifies a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
  * from proof and arena. Errors as mk_proof_check(); MK_EREFUSED also for another range. */
-int mk_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
-                        const struct mk_reference *anchor, const struct mk_page_rules *rules,
-                        struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
+                                     const struct mk_reference *anchor,
+                                     const struct mk_page_rules *rules, struct mk_arena *arena,
+                                     struct mk_fault *reterr);
 /** Is the page what a read of that range returns? Bounds and direction must be the same, and a
  * lower limit must not have cut it short. MK_EREFUSED. */
 int mk_page_answers(const struct mk_proven_page *p, const struct mk_range *range,
@@ -115,8 +118,8 @@ int mk_page_answers(const struct mk_proven_page *p, const struct mk_range *range
 /** Does it begin like a page's proof, as opposed to a look-up's? */
 bool mk_is_page_proof(struct mk_bytes proof);
 /** Decodes a proof and verifies nothing, as mk_proof_decode(). */
-int mk_page_proof_decode(struct mk_page_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
-                         struct mk_fault *reterr);
+MK_NODISCARD int mk_page_proof_decode(struct mk_page_proof *ret, struct mk_bytes proof,
+                                      struct mk_arena *arena, struct mk_fault *reterr);
 /** Appends the bytes that mk_page_proof_decode() reads. */
 void mk_page_proof_encode(struct mk_buf *out, const struct mk_page_proof *p);
 

@@ -42,8 +42,8 @@ struct mk_read_request {
 /** Blocks. *ret is given; end it with mk_read_end(). MK_ENOTSUP, with MK_CAUSE_NOT_CERTIFIED: the
  * members run an older release, or the bond reads through replicas. Other errors are those of
  * mk_query_wait(). */
-int mk_read_begin_wait(struct mk_bond *b, struct mk_read_transaction **ret,
-                       const struct mk_read_request *request, struct mk_fault *reterr);
+MK_NODISCARD int mk_read_begin_wait(struct mk_bond *b, struct mk_read_transaction **ret,
+                                    const struct mk_read_request *request, struct mk_fault *reterr);
 
 /** Caller-allocated; it must stay in place until its cb or mk_read_beginning_cancel(). */
 struct mk_read_beginning {
@@ -54,8 +54,8 @@ struct mk_read_beginning {
 };
 /** The same without blocking. 0 and later cb; else MK_EUNREACHABLE (not bound yet), MK_ENOTSUP (it
  * reads through replicas), MK_EFULL or MK_ECLOSED. */
-int mk_read_begin(struct mk_bond *b, struct mk_read_beginning *x,
-                  const struct mk_read_request *request);
+MK_NODISCARD int mk_read_begin(struct mk_bond *b, struct mk_read_beginning *x,
+                               const struct mk_read_request *request);
 /** No cb follows. Safe on a zeroed or finished one. */
 void mk_read_beginning_cancel(struct mk_read_beginning *x);
 
@@ -93,9 +93,10 @@ struct mk_read_entry {
 
 /** Blocks. *ret is lent from the arena. An absent key is not an error. MK_EINVALID: spec is a
  * stream. Other errors are those of mk_collection_lookup_wait(). */
-int mk_read_lookup_wait(struct mk_read_transaction *t, struct mk_read_entry *ret,
-                        const struct mk_surface_spec *spec, const struct mk_key_request *request,
-                        struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_read_lookup_wait(struct mk_read_transaction *t, struct mk_read_entry *ret,
+                                     const struct mk_surface_spec *spec,
+                                     const struct mk_key_request *request, struct mk_arena *arena,
+                                     struct mk_fault *reterr);
 
 /** Caller-allocated; it must stay in place until its cb or mk_key_reading_cancel(). */
 struct mk_key_reading {
@@ -106,21 +107,22 @@ struct mk_key_reading {
 };
 /** The same without blocking. spec is borrowed, request copied. 0 and later cb; else an error,
  * which reterr (may be NULL) explains. */
-int mk_read_lookup(struct mk_read_transaction *t, struct mk_key_reading *r,
-                   const struct mk_surface_spec *spec, const struct mk_key_request *request,
-                   struct mk_fault *reterr);
+MK_NODISCARD int mk_read_lookup(struct mk_read_transaction *t, struct mk_key_reading *r,
+                                const struct mk_surface_spec *spec,
+                                const struct mk_key_request *request, struct mk_fault *reterr);
 /** No cb follows. Safe on a zeroed or finished one. */
 void mk_key_reading_cancel(struct mk_key_reading *r);
 
 /* --- ranges ----------------------------------------------------------------------------------- */
 
 /** mk_range_read_wait() and mk_range_read() in the transaction. max_age_ms does not apply. */
-int mk_read_range_wait(struct mk_read_transaction *t, struct mk_range_page *ret,
-                       const struct mk_surface_spec *spec, const struct mk_range_request *request,
-                       struct mk_arena *arena, struct mk_fault *reterr);
-int mk_read_range(struct mk_read_transaction *t, struct mk_range_reading *r,
-                  const struct mk_surface_spec *spec, const struct mk_range_request *request,
-                  struct mk_fault *reterr);
+MK_NODISCARD int mk_read_range_wait(struct mk_read_transaction *t, struct mk_range_page *ret,
+                                    const struct mk_surface_spec *spec,
+                                    const struct mk_range_request *request, struct mk_arena *arena,
+                                    struct mk_fault *reterr);
+MK_NODISCARD int mk_read_range(struct mk_read_transaction *t, struct mk_range_reading *r,
+                               const struct mk_surface_spec *spec,
+                               const struct mk_range_request *request, struct mk_fault *reterr);
 
 /* --- scans ------------------------------------------------------------------------------------ */
 
@@ -137,13 +139,13 @@ void mk_scan_open(struct mk_bond *b, struct mk_scan **ret, const struct mk_surfa
 /** Cancels a read that is under way. NULL is fine. */
 void mk_scan_close(struct mk_scan *s);
 /** As mk_range_read_wait(). After the first page, request->range is the last page's `next`. */
-int mk_scan_read_wait(struct mk_scan *s, struct mk_range_page *ret,
-                      const struct mk_range_request *request, struct mk_arena *arena,
-                      struct mk_fault *reterr);
+MK_NODISCARD int mk_scan_read_wait(struct mk_scan *s, struct mk_range_page *ret,
+                                   const struct mk_range_request *request, struct mk_arena *arena,
+                                   struct mk_fault *reterr);
 /** As mk_range_read(); MK_EEXISTS: another read is under way. Only mk_scan_close() cancels it,
  * which may be called from the callback. */
-int mk_scan_read(struct mk_scan *s, struct mk_range_reading *r,
-                 const struct mk_range_request *request);
+MK_NODISCARD int mk_scan_read(struct mk_scan *s, struct mk_range_reading *r,
+                              const struct mk_range_request *request);
 /** Why the scan is in no transaction although it needs one, lent; otherwise NULL. */
 const struct mk_fault *mk_scan_why_not_held(const struct mk_scan *s);
 

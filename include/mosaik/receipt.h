@@ -79,15 +79,16 @@ struct mk_proven_receipt {
 /** Verifies a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
  * from proof and arena. Returns 0 for the proof of a refusal too. Errors as mk_proof_check();
  * MK_EREFUSED also for another command or sender, a barrier, or an epoch of the default trust. */
-int mk_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
-                           const struct mk_reference *anchor, const struct mk_receipt_rules *rules,
-                           struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
+                                        const struct mk_reference *anchor,
+                                        const struct mk_receipt_rules *rules,
+                                        struct mk_arena *arena, struct mk_fault *reterr);
 
 /** Does it begin like a receipt's proof, as opposed to another kind? */
 bool mk_is_receipt_proof(struct mk_bytes proof);
 /** Decodes a proof and verifies nothing, as mk_proof_decode(). */
-int mk_receipt_proof_decode(struct mk_receipt_proof *ret, struct mk_bytes proof,
-                            struct mk_arena *arena, struct mk_fault *reterr);
+MK_NODISCARD int mk_receipt_proof_decode(struct mk_receipt_proof *ret, struct mk_bytes proof,
+                                         struct mk_arena *arena, struct mk_fault *reterr);
 /** Appends the bytes that mk_receipt_proof_decode() reads. */
 void mk_receipt_proof_encode(struct mk_buf *out, const struct mk_receipt_proof *p);
 

@@ -333,14 +333,15 @@ MK_STRUCT_DECLARE(mk_ticket_revocations, MK_TICKET_REVOCATIONS_TABLE)
 
 /** Rotation needs a replacement; Retired and OperatorExit forbid it; a replacement's kind
  * is known. MK_EMALFORMED with the rule. */
-int mk_retirement_marker_check(const struct mk_retirement_marker *m, struct mk_fault *reterr);
+MK_NODISCARD int mk_retirement_marker_check(const struct mk_retirement_marker *m,
+                                            struct mk_fault *reterr);
 
 /** Checks that end is not before start. */
-int mk_almanac_range_check(const struct mk_almanac_range *r, struct mk_fault *reterr);
+MK_NODISCARD int mk_almanac_range_check(const struct mk_almanac_range *r, struct mk_fault *reterr);
 
 /** Checks each clause beyond its shape: a known algorithm and the length of its key, a floor up to
  * 10000, a known attestation level. MK_EMALFORMED with the clause's number. */
-int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr);
+MK_NODISCARD int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr);
 
 /** The ladder (spec/identity.md); what each level must show is in docs/attestation.md. */
 enum mk_attestation_level {

@@ -33,7 +33,8 @@ void mk_retention_raise(struct mk_retention *r, const struct mk_retention *by);
 
 /** Text like "7d", "200000 commits, 36h, 512MiB": each part at most once, in any order; parts that
  * are left out are 0. Units s, m, h, d; KiB, MiB, GiB. MK_EMALFORMED with the rule. */
-int mk_retention_parse(struct mk_retention *ret, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int mk_retention_parse(struct mk_retention *ret, struct mk_str text,
+                                    struct mk_fault *reterr);
 
 /** What a member says of one surface. */
 struct mk_retained {

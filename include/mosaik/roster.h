@@ -18,8 +18,8 @@ size_t mk_roster_majority(const struct mk_roster *r);
 
 /** 0 if the change leads from `old` to change->roster: it has the next epoch, names the old roster,
  * and majorities of both have signed it. Otherwise reterr says what is wrong. */
-int mk_roster_change_check(const struct mk_roster_change *change, const struct mk_roster *old,
-                           struct mk_fault *reterr);
+MK_NODISCARD int mk_roster_change_check(const struct mk_roster_change *change,
+                                        const struct mk_roster *old, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

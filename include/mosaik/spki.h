@@ -11,7 +11,8 @@ extern "C" {
 
 /** Verifies an ECDSA signature over the SHA-256 of message; key and signature are DER.
  * MK_EINVALID: key is not an elliptic-curve key; MK_ESIGNATURE. */
-int mk_spki_ecdsa_verify(struct mk_bytes key, struct mk_bytes message, struct mk_bytes signature);
+MK_NODISCARD int mk_spki_ecdsa_verify(struct mk_bytes key, struct mk_bytes message,
+                                      struct mk_bytes signature);
 
 #ifdef __cplusplus
 }

@@ -24,12 +24,12 @@ struct mk_stored_logs {
 
 /** Verifies every log and snapshot below e's directory, and changes nothing. *ret is lent from a.
  * MK_ENOTFOUND: the store or a snapshot is missing; MK_ECORRUPT, with the place; MK_EIO. */
-int mk_stored_logs_check(struct mk_env *e, struct mk_stored_logs *ret, struct mk_arena *a,
-                         struct mk_fault *reterr);
+MK_NODISCARD int mk_stored_logs_check(struct mk_env *e, struct mk_stored_logs *ret,
+                                      struct mk_arena *a, struct mk_fault *reterr);
 /** Durably forgets all deployments but these. Their members then start as after a lost disk, with a
  * new Raft id. MK_EINUSE: a node has the directory; MK_ECORRUPT, MK_EIO, MK_ENOSPACE. */
-int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_t n,
-                        struct mk_fault *reterr);
+MK_NODISCARD int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_t n,
+                                     struct mk_fault *reterr);
 
 /** Durably notes, in a node's directory, that a deployment's notes and files come from a backup. */
 int mk_stored_mark_restored(struct mk_env *e, const struct mk_id *deployment,

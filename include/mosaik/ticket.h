@@ -137,7 +137,7 @@ struct mk_claims {
 /** A scope is "read", "write" or "read write". In place of "read" it may list surfaces, as in
  * "read:refunds read:pool". Their names are printable ASCII without space, quote or backslash.
  * _parse sets read, write and surfaces; MK_EMALFORMED. _format appends that text. */
-int mk_scope_parse(struct mk_claims *io, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int mk_scope_parse(struct mk_claims *io, struct mk_str text, struct mk_fault *reterr);
 void mk_scope_format(const struct mk_claims *c, struct mk_buf *out);
 /** May the bearer read this surface, which is as in struct mk_bearer? */
 bool mk_scope_reads(const struct mk_claims *c, const char *surface);
@@ -145,7 +145,8 @@ bool mk_scope_reads(const struct mk_claims *c, const char *surface);
 /** Formats claims as JSON in canonical key order, and parses them strictly (all keys required, no
  * others, exp - iat at most 90 days). */
 void mk_claims_format(const struct mk_claims *c, struct mk_buf *out);
-int mk_claims_parse(struct mk_claims *ret, struct mk_bytes json, struct mk_fault *reterr);
+MK_NODISCARD int mk_claims_parse(struct mk_claims *ret, struct mk_bytes json,
+                                 struct mk_fault *reterr);
 
 /** One signer's share over "mosaik.ticket.v1" || root || u64le epoch || claims. */
 void mk_ticket_sign(const struct mk_key *signer, const struct mk_id *root, uint64_t epoch,
@@ -158,16 +159,18 @@ int mk_ticket_build(struct mk_buf *out, const struct mk_id *root, uint64_t epoch
 /** Checks all of a ticket: class, decoding, epoch's roster, majority of valid signatures, iss, aud,
  * sub, times, scope. 0 and the claims, or MK_EREFUSED with the reason. MK_SCOPE_READ asks for
  * every surface, and MK_SCOPE_HOST for no scope. */
-int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_issuers *issuers,
-                    const struct mk_id *root, const struct mk_id *aud, const struct mk_peer *sub,
-                    enum mk_scope scope, uint64_t now_ms, struct mk_fault *reterr);
+MK_NODISCARD int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket,
+                                 struct mk_issuers *issuers, const struct mk_id *root,
+                                 const struct mk_id *aud, const struct mk_peer *sub,
+                                 enum mk_scope scope, uint64_t now_ms, struct mk_fault *reterr);
 
 /** Checks a JWT (compact JWS) against the clause RequireJwt: ES256, ES256K, ES384, ES512, EdDSA;
  * alg must be the clause's; aud = stable id hex, sub = peer hex; exp required, nbf honoured. class
  * of such a Ticket: id("jwt"); its data is the token. */
-int mk_jwt_check(struct mk_bytes token, struct mk_str issuer, struct mk_str algorithm,
-                 struct mk_bytes key, const struct mk_id *aud, const struct mk_peer *sub,
-                 uint64_t now_ms, uint64_t *ret_exp_ms, struct mk_fault *reterr);
+MK_NODISCARD int mk_jwt_check(struct mk_bytes token, struct mk_str issuer, struct mk_str algorithm,
+                              struct mk_bytes key, const struct mk_id *aud,
+                              const struct mk_peer *sub, uint64_t now_ms, uint64_t *ret_exp_ms,
+                              struct mk_fault *reterr);
 
 /** Does the ACL hold GateReaders, so that it judges readers too? */
 bool mk_acl_gates_readers(const struct mk_acl_composition *acl);

@@ -47,8 +47,8 @@ void mk_trust_put_toml(struct mk_buf *out, const struct mk_trust *t);
 
 /** mk_roster_change_check(), where each of the two rosters signs with the quorum of its own epoch.
  * The change by which a committee takes the trust says so, and raises *io. */
-int mk_trust_check_change(struct mk_trust *io, const struct mk_roster_change *change,
-                          const struct mk_roster *old, struct mk_fault *reterr);
+MK_NODISCARD int mk_trust_check_change(struct mk_trust *io, const struct mk_roster_change *change,
+                                       const struct mk_roster *old, struct mk_fault *reterr);
 
 /** What the owners sign to recover a committee (node.h). A member that loses its disk draws another
  * Raft id, so their signatures are of no use after a later loss. */

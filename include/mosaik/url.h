@@ -14,9 +14,10 @@ extern "C" {
 const char *mk_url_refusal(struct mk_str url);
 /** For the check of a file's form. MK_EMALFORMED with "KEY: the reason (in `KEY`)", whose beginning
  * the file's reader turns into a position. It never quotes the URL, which may hold credentials. */
-int mk_url_check(struct mk_str url, const char *key, struct mk_fault *reterr);
+MK_NODISCARD int mk_url_check(struct mk_str url, const char *key, struct mk_fault *reterr);
 /** The same for a list, whose paths are "KEY.0" and so on. */
-int mk_urls_check(const struct mk_str *urls, size_t n, const char *key, struct mk_fault *reterr);
+MK_NODISCARD int mk_urls_check(const struct mk_str *urls, size_t n, const char *key,
+                               struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

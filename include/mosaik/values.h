@@ -23,7 +23,8 @@ extern "C" {
 struct mk_host;
 
 /** mk_decode() into a new value, which is lent from `in` and the arena. NULL: it is malformed. */
-void *mk_decode_in(struct mk_arena *arena, const struct mk_type *t, struct mk_bytes in);
+MK_NODISCARD void *mk_decode_in(struct mk_arena *arena, const struct mk_type *t,
+                                struct mk_bytes in);
 /** H(tag || scope || pc(*value)). scope may be NULL. */
 struct mk_id mk_hash_value(const char *tag, const struct mk_id *scope, const struct mk_type *t,
                            const void *value);
@@ -68,8 +69,8 @@ void mk_signed_message(struct mk_buf *out, const struct mk_type *t, const void *
 void mk_sign_value(const struct mk_type *t, void *record, const char *tag,
                    const struct mk_id *deployment, const struct mk_key *key);
 /** 0 or MK_ESIGNATURE. */
-int mk_verify_value(const struct mk_type *t, const void *record, const char *tag,
-                    const struct mk_id *deployment, const struct mk_peer *signer);
+MK_NODISCARD int mk_verify_value(const struct mk_type *t, const void *record, const char *tag,
+                                 const struct mk_id *deployment, const struct mk_peer *signer);
 
 #ifdef __cplusplus
 }

@@ -63,14 +63,14 @@ void backlog_done(struct backlog *b);
 /** Adds the records of a file in UTF-8 or UTF-16, whose format is detected. `status` is NULL, or
  * replaces that of an unfinished Backlog.md task. MK_EMALFORMED: the file as a whole is
  * unreadable, or all its records are; reterr has the name and line. */
-int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
-                 struct mk_fault *reterr);
+[[nodiscard]] int backlog_read(struct backlog *b, const char *name, struct mk_bytes file,
+                               const char *status, struct mk_fault *reterr);
 /** Call it after the last file, to resolve the other spellings of ids that the format allows. */
 void backlog_finish(struct backlog *b);
 /** Both, for a file, a tracker's or project's folder, or "-" for standard input. It blocks.
  * Also MK_EINVALID: the path is unreadable, or has no backlog or several, or is a beads project
  * with a database. */
-int backlog_load(struct backlog *b, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int backlog_load(struct backlog *b, const char *path, struct mk_fault *reterr);
 /** Is this the file of a beads project that no longer keeps it up to date? It blocks. */
 bool backlog_may_be_stale(const char *path);
 /** Whether the whole backlog lacks a field: one of BACKLOG_FIELD_... */

@@ -55,7 +55,7 @@ static struct mk_str folder_start_of(const char *path, struct mk_arena *a)
     close(fd);
     if (n < 0)
         return (struct mk_str){0};
-    backlog_decode(&text, MK_BYTES(bytes, (size_t)n));
+    (void)backlog_decode(&text, MK_BYTES(bytes, (size_t)n)); /* the cut may split a character */
     return mk_arena_keep(a, &text);
 }
 

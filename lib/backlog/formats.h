@@ -26,12 +26,13 @@ struct backlog_reader {
     size_t emptied;             /* records in root that did not parse, and were replaced by {} */
 };
 /** backlog_read() of a part of a file. It advances *io_lines, the number of lines before it. */
-int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part, const char *status,
-                      size_t *io_lines, struct mk_fault *reterr);
+[[nodiscard]] int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part,
+                                    const char *status, size_t *io_lines, struct mk_fault *reterr);
 /** backlog_load() of a file, and of a folder, without backlog_finish(). */
-int backlog_load_file(struct backlog *b, const char *path, const char *status,
-                      struct mk_fault *reterr);
-int backlog_load_folder(struct backlog *b, const char *project, struct mk_fault *reterr);
+[[nodiscard]] int backlog_load_file(struct backlog *b, const char *path, const char *status,
+                                    struct mk_fault *reterr);
+[[nodiscard]] int backlog_load_folder(struct backlog *b, const char *project,
+                                      struct mk_fault *reterr);
 bool backlog_is_folder(const char *path);
 void backlog_fail_at(struct backlog_reader *r, size_t line, const char *what);
 /** Notes a flaw of the current record. */
@@ -47,7 +48,7 @@ bool backlog_begin_record(struct backlog_reader *r, const json_t *value);
 /** Sets what backlog_unread() gives. */
 void backlog_note_unread(struct backlog *b, const char *id, bool is_record);
 /** MK_EMALFORMED: every record was skipped. */
-int backlog_check_readable(const struct backlog *b, struct mk_fault *reterr);
+[[nodiscard]] int backlog_check_readable(const struct backlog *b, struct mk_fault *reterr);
 /** "TASK-007.01" is "task-7.1"; lent from a. */
 const char *backlog_spelling(const char *id, struct mk_arena *a);
 /** The offset of the next of these characters outside JSON's strings, or text.n. */
@@ -64,7 +65,7 @@ size_t backlog_line_at(struct backlog_reader *r, size_t offset);
 /** The line of an offset, from 1. */
 size_t backlog_line(struct mk_str text, size_t offset);
 /** Appends a file as UTF-8 with line feeds. False: out has some BACKLOG_BAD_BYTE. */
-bool backlog_decode(struct mk_buf *out, struct mk_bytes file);
+[[nodiscard]] bool backlog_decode(struct mk_buf *out, struct mk_bytes file);
 
 /** A member that must be of that type unless it is missing or null; lent. */
 json_t *backlog_list(struct backlog_reader *r, const json_t *o, const char *key);

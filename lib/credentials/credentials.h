@@ -11,11 +11,11 @@
 struct mk_env;
 
 /** Reads a file of `coalition key new`, which others must not be able to read. */
-int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *path,
-                         struct mk_fault *reterr);
+[[nodiscard]] int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *path,
+                                       struct mk_fault *reterr);
 /** The same with the errors of mk_files_read(), and MK_EMALFORMED, whose fault has no path. */
-int credentials_key_load(struct mk_env *loop, struct mk_key *ret, const char *path,
-                         struct mk_fault *reterr);
+[[nodiscard]] int credentials_key_load(struct mk_env *loop, struct mk_key *ret, const char *path,
+                                       struct mk_fault *reterr);
 /** Makes a fresh key. */
 void credentials_key_draw(struct mk_env *loop, struct mk_key *ret);
 
@@ -30,8 +30,8 @@ struct credentials_attest {
     struct mk_arena arena;
 };
 /** Fills a->options from a file. End with credentials_attest_done(), also after a failure. */
-int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop, const char *file,
-                            bool of_node, struct mk_fault *reterr);
+[[nodiscard]] int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop,
+                                          const char *file, bool of_node, struct mk_fault *reterr);
 /** Call it after closing the network that has the options. All zero is fine. */
 void credentials_attest_done(struct credentials_attest *a);
 

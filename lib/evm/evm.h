@@ -25,11 +25,12 @@ typedef mk_u128_d evm_wei;
 #define EVM_ADDRESS_TEXT 43u /* "0x", 40 digits and a terminator */
 
 /** Appends the bytes of hex digits in either case, with or without "0x". MK_EMALFORMED. */
-int evm_unhex(struct mk_buf *out, struct mk_str text);
+MK_NODISCARD int evm_unhex(struct mk_buf *out, struct mk_str text);
 /** The same of exactly n bytes. */
-int evm_unhex_exact(void *ret, size_t n, struct mk_str text);
+MK_NODISCARD int evm_unhex_exact(void *ret, size_t n, struct mk_str text);
 /** MK_EMALFORMED: it is not 40 digits, or is in mixed case and fails the checksum of EIP-55. */
-int evm_address_parse(struct evm_address *ret, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int evm_address_parse(struct evm_address *ret, struct mk_str text,
+                                   struct mk_fault *reterr);
 /** With the checksum of EIP-55; returns out. */
 const char *evm_address_text(const struct evm_address *a, char out[EVM_ADDRESS_TEXT]);
 /** A number as a word, and back. MK_ELIMIT: it needs more than 128 bits. */
@@ -78,7 +79,8 @@ struct evm_account {
 };
 /** Reads an account file's content: 64 hex digits, with or without "0x". MK_EMALFORMED; reterr
  * never quotes the content. */
-int evm_account_parse(struct evm_account *ret, struct mk_bytes file, struct mk_fault *reterr);
+MK_NODISCARD int evm_account_parse(struct evm_account *ret, struct mk_bytes file,
+                                   struct mk_fault *reterr);
 
 /* --- transactions ----------------------------------------------------------------------------- */
 
@@ -110,8 +112,8 @@ struct mk_bytes evm_tx_signed(const struct evm_tx *tx, const struct evm_account 
 /** Decodes a signed transaction (lent from raw) and recovers its sender, unless ret_sender is NULL.
  * MK_EMALFORMED, also for an amount over 128 bits; MK_ENOTSUP: another type, such as one with
  * blobs; MK_ESIGNATURE. */
-int evm_tx_decode(struct evm_tx *ret, struct evm_address *ret_sender, struct mk_bytes raw,
-                  struct mk_fault *reterr);
+MK_NODISCARD int evm_tx_decode(struct evm_tx *ret, struct evm_address *ret_sender,
+                               struct mk_bytes raw, struct mk_fault *reterr);
 /** The hash by which nodes know a signed transaction. */
 struct evm_word evm_tx_hash(struct mk_bytes raw);
 
@@ -125,8 +127,8 @@ struct evm_authorization {
 /** Takes the next one from a reader of evm_tx.authorizations; fails as evm_rlp_next(). */
 struct evm_authorization evm_authorization_next(struct mk_reader *r);
 /** Who signed it. An error says that this chain skips it. */
-int evm_authorization_signer(struct evm_address *ret, const struct evm_authorization *a,
-                             uint64_t chain_id);
+MK_NODISCARD int evm_authorization_signer(struct evm_address *ret,
+                                          const struct evm_authorization *a, uint64_t chain_id);
 
 /* --- the contract ABI ------------------------------------------------------------------------- */
 
@@ -155,11 +157,12 @@ void evm_abi_call(struct mk_buf *out, const char *signature, const struct evm_ab
 
 /** The i-th word of what a call returned. MK_EMALFORMED: data ends before it, or the number needs
  * more than 64 bits. */
-int evm_abi_get(struct evm_word *ret, struct mk_bytes data, size_t i);
-int evm_abi_get_u64(uint64_t *ret, struct mk_bytes data, size_t i);
+MK_NODISCARD int evm_abi_get(struct evm_word *ret, struct mk_bytes data, size_t i);
+MK_NODISCARD int evm_abi_get_u64(uint64_t *ret, struct mk_bytes data, size_t i);
 /** The content of the bytes, string (item_size 1) or array of static items to which the i-th word
  * points; lent from data. MK_EMALFORMED: it does not lie within data. */
-int evm_abi_get_dynamic(struct mk_bytes *ret, struct mk_bytes data, size_t i, size_t item_size);
+MK_NODISCARD int evm_abi_get_dynamic(struct mk_bytes *ret, struct mk_bytes data, size_t i,
+                                     size_t item_size);
 
 /* --- typed data (EIP-712) --------------------------------------------------------------------- */
 

@@ -18,8 +18,9 @@ MK_STRUCT_DECLARE(evm_settings, EVM_SETTINGS_TABLE)
 
 /** Reads the file beside account_file. *ret gets the defaults if there is none, or account_file is
  * NULL, and also on an error. Lent from a. */
-int evm_settings_load(struct mk_env *e, struct evm_settings *ret, const char *account_file,
-                      struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int evm_settings_load(struct mk_env *e, struct evm_settings *ret,
+                                    const char *account_file, struct mk_arena *a,
+                                    struct mk_fault *reterr);
 /** Sets the limits that the file left out; call it before they are used. The defaults are amounts
  * of ether, so a chain with another coin has none unless the file sets one of the two. */
 void evm_settings_complete(struct evm_settings *io, uint64_t chain_id);

@@ -1,6 +1,7 @@
 /* journal.c - the journal's file: one datum and its Keccak-256, replaced atomically. */
 #include "evm/journal.h"
 
+#include <internal/assert.h>
 #include <coalition/service.h>
 #include <mosaik/files.h>
 
@@ -230,6 +231,6 @@ struct evm_tx evm_entry_tx(const struct evm_entry *entry, size_t i)
 {
     struct evm_tx tx = {0};
 
-    evm_tx_decode(&tx, NULL, entry->attempts.v[i], NULL); /* checked when it was loaded */
+    MK_MUST(evm_tx_decode(&tx, NULL, entry->attempts.v[i], NULL)); /* checked when it was loaded */
     return tx;
 }

@@ -42,9 +42,9 @@ struct evm_journal {
 /** False for an account file in a read-only folder, or one that is a pipe. */
 bool evm_journal_fits_beside(const char *account_file, const char *folder);
 /** Discards unsaved changes. MK_ECORRUPT, or as mk_files_read(). */
-int evm_journal_load(struct evm_journal *j, struct mk_fault *reterr);
+[[nodiscard]] int evm_journal_load(struct evm_journal *j, struct mk_fault *reterr);
 /** Makes any changes durable. MK_EINUSE: another process came first, so load and decide again. */
-int evm_journal_save(struct evm_journal *j, struct mk_fault *reterr);
+[[nodiscard]] int evm_journal_save(struct evm_journal *j, struct mk_fault *reterr);
 void evm_journal_done(struct evm_journal *j);
 
 /** NULL if there is none. */

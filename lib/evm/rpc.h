@@ -40,12 +40,13 @@ int evm_json_send(struct mk_env *e, struct mk_http_call *c, const char *url, jso
 json_t *evm_json_call(const struct evm_address *to, const char *signature,
                       const struct evm_abi *args, size_t n);
 /** The other way; j may be NULL. MK_EMALFORMED: it is no such text, or does not fit. */
-int evm_json_get_data(struct mk_buf *out, const json_t *j);
-int evm_json_get_exact(void *ret, size_t n, const json_t *j);
-int evm_json_get_word(struct evm_word *ret, const json_t *j); /* a quantity of up to 256 bits */
-int evm_json_get_quantity(mk_u128_d *ret, const json_t *j);
-int evm_json_get_decimal(mk_u128_d *ret, const json_t *j);
-int evm_json_get_u64(uint64_t *ret, const json_t *j);
+MK_NODISCARD int evm_json_get_data(struct mk_buf *out, const json_t *j);
+MK_NODISCARD int evm_json_get_exact(void *ret, size_t n, const json_t *j);
+MK_NODISCARD int evm_json_get_word(struct evm_word *ret,
+                                   const json_t *j); /* a quantity of up to 256 bits */
+MK_NODISCARD int evm_json_get_quantity(mk_u128_d *ret, const json_t *j);
+MK_NODISCARD int evm_json_get_decimal(mk_u128_d *ret, const json_t *j);
+MK_NODISCARD int evm_json_get_u64(uint64_t *ret, const json_t *j);
 
 /* --- one call --------------------------------------------------------------------------------- */
 
@@ -87,7 +88,7 @@ void evm_rpc_cancel(struct evm_rpc *r);
 int evm_rpc_wait(struct mk_env *e, json_t **ret, const char *url, const char *method,
                  json_t *params, uint32_t timeout_ms, struct mk_fault *reterr);
 /** Judges the result of eth_chainId. MK_EIDENTITY, naming both ids; MK_EPROTOCOL. */
-int evm_chain_check(const json_t *result, uint64_t expected, struct mk_fault *reterr);
+MK_NODISCARD int evm_chain_check(const json_t *result, uint64_t expected, struct mk_fault *reterr);
 /** Asks the node and judges its answer; blocks. */
 int evm_chain_wait(struct mk_env *e, const char *url, uint64_t expected, uint32_t timeout_ms,
                    struct mk_fault *reterr);
@@ -147,8 +148,8 @@ int evm_send_wait(struct mk_env *e, struct evm_receipt *ret, const struct evm_se
 struct coa_tool;
 
 /** Reads an account file, which must have mode 0600. MK_EINVALID with the path and the reason. */
-int evm_account_load(struct mk_env *e, struct evm_account *ret, const char *path,
-                     struct mk_fault *reterr);
+MK_NODISCARD int evm_account_load(struct mk_env *e, struct evm_account *ret, const char *path,
+                                  struct mk_fault *reterr);
 /** The same of the file that a command's word names, "--account". Returns an exit status. */
 int evm_tool_account(struct coa_tool *t, const char *word, struct evm_account *ret);
 

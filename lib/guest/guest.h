@@ -59,11 +59,11 @@ struct guest_emulator {
 
 /** Is it relative, of at most GUEST_PATH_MAX bytes, and without "", "." or ".." as a part and
  * without control characters? */
-bool guest_path_is_valid(struct mk_str path);
+[[nodiscard]] bool guest_path_is_valid(struct mk_str path);
 void guest_record_format(uint8_t ret[GUEST_HEADER], const struct guest_record *r);
 /** Accepts only what guest_record_format() makes of a valid record. MK_EMALFORMED. */
-int guest_record_parse(struct guest_record *ret, const uint8_t header[GUEST_HEADER],
-                       struct mk_fault *reterr);
+[[nodiscard]] int guest_record_parse(struct guest_record *ret, const uint8_t header[GUEST_HEADER],
+                                     struct mk_fault *reterr);
 
 /** Does this process run in a trust domain? The TDX module answers that, and no host can. */
 bool guest_is_td(void);

@@ -17,7 +17,8 @@ struct guest_forward {
     uint16_t host_port, guest_port;
 };
 /** Parses "[[ADDRESS:]HOST_PORT:]GUEST_PORT"; without an address it is loopback. MK_EINVALID. */
-int guest_forward_parse(struct guest_forward *ret, struct mk_str text, struct mk_fault *reterr);
+[[nodiscard]] int guest_forward_parse(struct guest_forward *ret, struct mk_str text,
+                                      struct mk_fault *reterr);
 
 struct guest_machine {
     const char *program;                    /* NULL: GUEST_QEMU */

@@ -35,7 +35,8 @@ struct image_elf {
     unsigned n_needed;
 };
 /** Reads an ELF file for x86-64. */
-int image_elf_parse(struct image_elf *ret, struct mk_bytes file, struct mk_fault *reterr);
+[[nodiscard]] int image_elf_parse(struct image_elf *ret, struct mk_bytes file,
+                                  struct mk_fault *reterr);
 
 #define IMAGE_MODE_FOLDER 0040000u
 #define IMAGE_MODE_FILE 0100000u

@@ -48,8 +48,9 @@ MK_STRUCT_DECLARE(image_recipe, IMAGE_RECIPE_TABLE)
 
 /** Reads a recipe's TOML, and fills in the defaults. Its texts are terminated unless they are
  * empty, and lent from a. MK_EMALFORMED with file:line:column. */
-int image_recipe_parse(struct image_recipe *ret, const char *file, struct mk_bytes text,
-                       struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int image_recipe_parse(struct image_recipe *ret, const char *file,
+                                     struct mk_bytes text, struct mk_arena *a,
+                                     struct mk_fault *reterr);
 
 /* --- the manifest ---------------------------------------------------------------------------- */
 
@@ -82,8 +83,9 @@ MK_STRUCT_DECLARE(image_digests, IMAGE_DIGESTS_TABLE)
 MK_STRUCT_DECLARE(image_manifest, IMAGE_MANIFEST_TABLE)
 
 /** Reads a manifest.json; lent from a. MK_EMALFORMED with file:line:column. */
-int image_manifest_parse(struct image_manifest *ret, const char *file, struct mk_bytes text,
-                         struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int image_manifest_parse(struct image_manifest *ret, const char *file,
+                                       struct mk_bytes text, struct mk_arena *a,
+                                       struct mk_fault *reterr);
 /** The input of that name, or NULL. */
 const struct image_input *image_manifest_input(const struct image_manifest *m, struct mk_str name);
 /** Appends the text of a manifest.json, with one input a line. */

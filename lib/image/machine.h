@@ -5,7 +5,7 @@
 #include "image/image.h"
 
 /** 0, or MK_EMALFORMED with the key and its rule. */
-int image_machine_check(uint32_t memory_mib, struct mk_str qemu, struct mk_str cmdline,
-                        struct mk_fault *reterr);
+[[nodiscard]] int image_machine_check(uint32_t memory_mib, struct mk_str qemu,
+                                      struct mk_str cmdline, struct mk_fault *reterr);
 
 #endif

@@ -6,8 +6,8 @@
 #include <mosaik/files.h>
 
 /** mk_files_read() into an arena. */
-int coa_disk_read(struct mk_env *e, struct mk_bytes *ret, const char *path, size_t max,
-                  struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int coa_disk_read(struct mk_env *e, struct mk_bytes *ret, const char *path,
+                                size_t max, struct mk_arena *a, struct mk_fault *reterr);
 
 /** Its `base.loader` knows all services. A file that cannot be read is MK_EINVALID. */
 struct coa_disk_loader {
@@ -17,12 +17,12 @@ struct coa_disk_loader {
 struct coa_disk_loader coa_disk_loader(struct mk_env *e);
 
 /** coa_organism_file_read() with all services, of a text that names no other file. */
-int coa_disk_parse(struct coa_organism_file *ret, const char *path, struct mk_bytes text,
-                   struct mk_fault *reterr);
+[[nodiscard]] int coa_disk_parse(struct coa_organism_file *ret, const char *path,
+                                 struct mk_bytes text, struct mk_fault *reterr);
 
 /** A file of settings, as coa_read() reads it; lent from a. */
-int coa_disk_read_form(struct mk_env *e, void *ret, const struct coa_form *form, const char *path,
-                       struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int coa_disk_read_form(struct mk_env *e, void *ret, const struct coa_form *form,
+                                     const char *path, struct mk_arena *a, struct mk_fault *reterr);
 
 /** Fills a new folder, as the `new` commands do. After the first error nothing more is written. */
 struct coa_disk_writer {

@@ -10,8 +10,8 @@
 /** Reads each field of a struct from the option of its name, where that is given. Bytes are the
  * option's text, or the content of --file. A list is JSON, a bool is a flag, and a `nonce` that is
  * left out is random. `except` names the fields that the caller reads itself, "a b", or is NULL. */
-int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
-                         const char *except);
+[[nodiscard]] int society_read_options(struct coa_tool *t, const struct mk_type *type, void *io,
+                                       const char *except);
 /** Binds ROLE of COALITION, or the organism of an organism file, which must be of this type. */
 int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret);
 /** Finds that organism and binds nothing. Without ROLE, a coalition's is the one whose role is the

@@ -9,8 +9,9 @@ struct mk_env;
 /** Writes NAME.html and NAME.json, and creates the folder. With as_entry, it also writes
  * COA_HANDSHAKE_ENTRY, by which commands open the folder. That entry stands for the coalition that
  * was written last, or else for the folder's first name. Fails as mk_files_write() does. */
-int coa_handshake_save(struct mk_env *e, const char *folder, const struct coa_handshake *h,
-                       bool as_entry, struct mk_fault *reterr);
+[[nodiscard]] int coa_handshake_save(struct mk_env *e, const char *folder,
+                                     const struct coa_handshake *h, bool as_entry,
+                                     struct mk_fault *reterr);
 /** Is a folder's COA_HANDSHAKE_ENTRY, at this path, absent or one that h supersedes? */
 bool coa_handshake_may_replace(struct mk_env *e, const char *entry, const struct coa_handshake *h);
 

@@ -13,6 +13,6 @@
  * process reads the unedited file. */
 const char *coa_overlay_add(const char *path, struct mk_bytes text);
 /** Appends the text of such a path. False: it is none. */
-bool coa_overlay_read(const char *path, struct mk_buf *out);
+[[nodiscard]] bool coa_overlay_read(const char *path, struct mk_buf *out);
 
 #endif

@@ -13,8 +13,8 @@ struct coa_place {
  * a node that only relays lead to, and listen for the default: loopback if nobody dials the node
  * directly from elsewhere, and both address families for a name. Lent from a.
  * MK_EINVALID with a reason that names the option. */
-int coa_place_parse(struct coa_place *ret, const char *at, const char *listen, struct mk_arena *a,
-                    struct mk_fault *reterr);
+[[nodiscard]] int coa_place_parse(struct coa_place *ret, const char *at, const char *listen,
+                                  struct mk_arena *a, struct mk_fault *reterr);
 bool coa_place_is_wildcard(const char *address);
 
 #endif

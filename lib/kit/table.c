@@ -2,6 +2,7 @@
 #include "table.h"
 #include "table_order.h"
 
+#include <internal/checked.h>
 #include <mosaik/cap.h>
 #include <string.h>
 
@@ -212,6 +213,6 @@ void coa_table_load(struct coa_table *t, struct mk_reader *in)
 
     coa_table_clear(t);
     for (uint64_t i = 0; i < n && !in->failed; i++)
-        if (table_put_encoded(t, mk_read_bytes(in, mk_read_varint(in))) == NULL || t->n != i + 1)
+        if (table_put_encoded(t, mk_read_stated(in, mk_read_varint(in))) == NULL || t->n != i + 1)
             in->failed = true;
 }

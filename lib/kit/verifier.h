@@ -43,8 +43,8 @@ int coa_verifier_learn(struct coa_verifier *v, struct mk_apply *a, struct coa_do
                        uint64_t now_ms, bool prune);
 /** Parses a quote, which must be a TD's. Lent from bytes. MK_EMALFORMED.
  * extended: body type 4 counts too, which a released state machine allows only by a revision. */
-int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, bool extended,
-                       struct mk_fault *reterr);
+[[nodiscard]] int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, bool extended,
+                                     struct mk_fault *reterr);
 /** Verifies all but the report data and the measurements, which are the caller's to compare. It
  * lowers *io_until_ms to the end of the collateral. MK_EREFUSED. */
 int coa_verifier_judge(const struct coa_verifier *v, uint64_t *io_until_ms,

@@ -57,12 +57,12 @@ uint64_t lattice_slot_at(const struct lattice_clock *c, uint64_t now_ms, uint32_
 /** Has a network handle notice and redial broken links within a slot (mosaik/keepalive.h). */
 void lattice_keepalive(struct mk_network *n, const struct lattice_clock *c);
 /** Checks a content's clock and its times, which must fall. names: "open_ms, done_ms". */
-int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms, size_t n,
-                        const char *names, struct mk_fault *reterr);
+MK_NODISCARD int lattice_times_check(const struct lattice_clock *c, const uint32_t *before_ms,
+                                     size_t n, const char *names, struct mk_fault *reterr);
 
 /** Checks a number of a content. MK_EMALFORMED names the key and the range. */
-int lattice_range_check(const char *key, unsigned value, unsigned least, unsigned most,
-                        struct mk_fault *reterr);
+MK_NODISCARD int lattice_range_check(const char *key, unsigned value, unsigned least, unsigned most,
+                                     struct mk_fault *reterr);
 
 /** How a slot ended in an organism. */
 #define LATTICE_CAUSE_TABLE(F, S)       \
@@ -124,8 +124,8 @@ void lattice_record_message(struct mk_buf *out, const char *organism,
 struct mk_id lattice_record_id(const char *organism, const struct mk_id *deployment,
                                const struct mk_type *t, const void *record);
 /** 0, or MK_ESIGNATURE. */
-int lattice_record_verify(const char *organism, const struct mk_id *deployment,
-                          const struct mk_type *t, const void *record);
+MK_NODISCARD int lattice_record_verify(const char *organism, const struct mk_id *deployment,
+                                       const struct mk_type *t, const void *record);
 /** Its field `peer`. */
 const struct mk_peer *lattice_record_peer(const struct mk_type *t, const void *record);
 
@@ -146,11 +146,11 @@ struct lattice_seat {
 /** Appends the file's line, "lattice-seat-v1 <organism> <number> <64 hex digits>". */
 void lattice_seat_format(struct mk_buf *out, const struct lattice_seat *s, const char *organism);
 /** MK_EMALFORMED: it is no seat, or one of another organism. */
-int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const char *organism,
-                       struct mk_fault *reterr);
+MK_NODISCARD int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file,
+                                    const char *organism, struct mk_fault *reterr);
 /** Reads a file of mode 0600. Errors as above and as mk_files_read(). */
-int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *path,
-                      const char *organism, struct mk_fault *reterr);
+MK_NODISCARD int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *path,
+                                   const char *organism, struct mk_fault *reterr);
 
 /** An organism is called LATTICE.TYPE. Returns LATTICE, lent from a. */
 const char *lattice_name_of(struct mk_str organism, struct mk_arena *a);

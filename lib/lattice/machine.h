@@ -96,15 +96,16 @@ bool lattice_is_revised(const struct lattice_machine *m);
 /* --- rules: each returns 0, or refuses the command -------------------------------------------- */
 
 /** The slot is the present one, and is not over. */
-int lattice_check_slot(const struct lattice_machine *m, struct mk_apply *a, uint64_t slot);
+[[nodiscard]] int lattice_check_slot(const struct lattice_machine *m, struct mk_apply *a,
+                                     uint64_t slot);
 /** Refuses with "slot: N is over" and MK_ESTALE. */
 int lattice_refuse_over(struct mk_apply *a, uint64_t slot);
 /** The record has its peer's signature. */
-int lattice_check_signed(const struct lattice_machine *m, struct mk_apply *a,
-                         const struct mk_type *t, const void *record);
+[[nodiscard]] int lattice_check_signed(const struct lattice_machine *m, struct mk_apply *a,
+                                       const struct mk_type *t, const void *record);
 /** The same, and the peer is in the present roster. */
-int lattice_check_member(const struct lattice_machine *m, struct mk_apply *a,
-                         const struct mk_type *t, const void *record);
+[[nodiscard]] int lattice_check_member(const struct lattice_machine *m, struct mk_apply *a,
+                                       const struct mk_type *t, const void *record);
 /** Decodes the commit that the command's i-th pointer cites, which must be of this surface and of
  * its source's deployment. `field` begins the refusal. ret is lent until the command ends. */
 int lattice_cited(struct lattice_machine *m, struct mk_apply *a, void *ret, size_t i,

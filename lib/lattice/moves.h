@@ -14,18 +14,20 @@
 
 /** The seat that a file of settings names; number 0: none. `seat` must be their first field. The
  * caller wipes it. Errors as lattice_seat_read(). */
-int lattice_move_read(struct mk_env *e, struct lattice_seat *ret, const char *settings,
-                      const struct coa_host_change *c, struct mk_fault *reterr);
+[[nodiscard]] int lattice_move_read(struct mk_env *e, struct lattice_seat *ret,
+                                    const char *settings, const struct coa_host_change *c,
+                                    struct mk_fault *reterr);
 /** `before` of an organism in which any `threshold` seats suffice. */
 int lattice_move_before(struct mk_buf *out, const struct coa_host_change *c, unsigned threshold,
                         struct mk_fault *reterr);
 /** Refuses a replacement that leaves one of so many seats without a host. `fits`: the new host's
  * seat is one of them. */
-int lattice_move_check(const struct coa_host_change *c, const struct lattice_seat *brought,
-                       bool fits, size_t seats, struct mk_fault *reterr);
+[[nodiscard]] int lattice_move_check(const struct coa_host_change *c,
+                                     const struct lattice_seat *brought, bool fits, size_t seats,
+                                     struct mk_fault *reterr);
 /** `equipped` of an organism with a threshold key. */
-int lattice_move_check_share(struct mk_env *e, const char *settings,
-                             const struct coa_host_change *c, const struct lattice_key *key,
-                             struct mk_fault *reterr);
+[[nodiscard]] int lattice_move_check_share(struct mk_env *e, const char *settings,
+                                           const struct coa_host_change *c,
+                                           const struct lattice_key *key, struct mk_fault *reterr);
 
 #endif /* ORGANISMS_LATTICE_MOVES_H */

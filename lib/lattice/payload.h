@@ -68,7 +68,8 @@ MK_STRUCT_DECLARE(lattice_payload, LATTICE_PAYLOAD_TABLE)
 struct mk_bytes lattice_payload_encode(const struct lattice_payload *p, struct mk_arena *a);
 bool lattice_is_payload(struct mk_bytes header);
 /** ret is lent from header and from a. MK_EMALFORMED. */
-int lattice_payload_decode(struct lattice_payload *ret, struct mk_bytes header, struct mk_arena *a);
+[[nodiscard]] int lattice_payload_decode(struct lattice_payload *ret, struct mk_bytes header,
+                                         struct mk_arena *a);
 
 enum lattice_dialect {
     LATTICE_ENGINE, /* "gasUsed": "0x5208" */
@@ -79,7 +80,8 @@ enum lattice_dialect {
 json_t *lattice_json_of(const struct mk_type *t, const void *value, enum lattice_dialect d);
 /** The other way, into zeroed memory; other keys are ignored. io is lent from a. MK_EMALFORMED
  * names the key. */
-int lattice_json_read(void *io, const struct mk_type *t, const json_t *j, enum lattice_dialect d,
-                      struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int lattice_json_read(void *io, const struct mk_type *t, const json_t *j,
+                                    enum lattice_dialect d, struct mk_arena *a,
+                                    struct mk_fault *reterr);
 
 #endif /* ORGANISMS_LATTICE_PAYLOAD_H */

@@ -32,7 +32,7 @@ struct mk_b32 lattice_second_generator(void);
 
 /** MK_EMALFORMED unless the threshold is a majority of at most 15 seats, and all seats' points and
  * `public` lie on one polynomial. */
-int lattice_key_check(const struct lattice_key *k, struct mk_fault *reterr);
+MK_NODISCARD int lattice_key_check(const struct lattice_key *k, struct mk_fault *reterr);
 /** Is this the secret of that seat of the key? */
 bool lattice_key_has_seat(const struct lattice_key *k, const struct lattice_seat *seat);
 
@@ -46,7 +46,7 @@ int lattice_seal(struct mk_env *e, struct mk_buf *out, const struct mk_b32 *to,
 int lattice_seal_with(struct mk_buf *out, const struct mk_b32 *to, const struct lattice_label *l,
                       struct mk_bytes plain, const struct mk_scalar *r, const struct mk_scalar *s);
 /** Did its sender seal it, for this label? Only such a ciphertext may be given shares. */
-bool lattice_sealed_check(const struct lattice_label *l, struct mk_bytes ciphertext);
+MK_NODISCARD bool lattice_sealed_check(const struct lattice_label *l, struct mk_bytes ciphertext);
 
 /** Appends u16le length || pc(*value) || zeros, `size` bytes in all. MK_ELIMIT: it does not fit. */
 int lattice_pad(struct mk_buf *out, size_t size, const struct mk_type *t, const void *value);
@@ -64,8 +64,8 @@ int lattice_shares_make(struct lattice_shares *ret, const struct lattice_seat *s
                         const struct lattice_label *l, struct lattice_points heads,
                         const struct mk_scalar *nonce, struct mk_arena *a);
 /** Are they that seat's shares of these heads? */
-bool lattice_shares_verify(const struct lattice_shares *s, const struct lattice_key *k,
-                           const struct lattice_label *l, struct lattice_points heads);
+MK_NODISCARD bool lattice_shares_verify(const struct lattice_shares *s, const struct lattice_key *k,
+                                        const struct lattice_label *l, struct lattice_points heads);
 /** The secret point of the i-th ciphertext, from the verified shares of `threshold` distinct seats.
  */
 struct mk_b32 lattice_shares_combine(const struct lattice_shares *v, size_t threshold, size_t i);

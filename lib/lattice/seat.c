@@ -42,7 +42,7 @@ int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const cha
     if (!mk_str_is(seat_word(&in), organism))
         return mk_fault(reterr, MK_EMALFORMED, "this is a seat of another organism than %s",
                         organism);
-    mk_str_u64(&number, seat_word(&in), UINT64_MAX);
+    (void)mk_str_u64(&number, seat_word(&in), UINT64_MAX); /* 0 is refused below */
     digits = seat_word(&in);
     if (number == 0 || number > MK_ROSTER_MAX || in.n > 0 ||
         mk_unhex(ret->secret, sizeof ret->secret, digits.p, digits.n) != 0)

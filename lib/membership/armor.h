@@ -12,7 +12,8 @@
 void membership_armor_put(struct mk_buf *out, struct mk_bytes payload, bool one_line);
 /** Decodes what follows the first BEGIN into out, which must be empty; wipe it afterwards.
  * MK_EMALFORMED; reterr quotes nothing of the text. */
-int membership_armor_read(struct mk_buf *out, struct mk_bytes text, struct mk_fault *reterr);
+[[nodiscard]] int membership_armor_read(struct mk_buf *out, struct mk_bytes text,
+                                        struct mk_fault *reterr);
 /** Is there an undamaged invitation anywhere in the text? Markers alone do not count. */
 bool membership_armor_occurs(struct mk_bytes text);
 

@@ -3,6 +3,7 @@
  * Hosts apply the log at different moments, so those that have replied are asked again. */
 #include "membership/membership.h"
 
+#include <internal/assert.h>
 #include <internal/admission.h>
 #include <mosaik/world.h>
 #include <internal/cause.h>
@@ -104,7 +105,7 @@ static void call_ask(struct call_host *h)
     struct mk_buf inner = {0}, outer = {0};
     struct mk_arena a = {0};
 
-    mk_decode(&ask.query, &membership_query_type, mk_buf_bytes(&p->query), &a, NULL);
+    MK_MUST(mk_decode(&ask.query, &membership_query_type, mk_buf_bytes(&p->query), &a, NULL));
     /* Others are asked only for later rosters: the query may hold an invitation's secret. */
     if (!mk_id_is_zero(&p->pin) || !mk_roster_has(&p->call->issuer.roster, &h->peer))
         ask.query = (struct membership_query){membership_query_Show, .u.show = {MK_ZERO_ID}};

@@ -25,13 +25,14 @@ struct membership_charter {
 };
 
 /** Both give a charter, for membership_charter_free(); nothing is borrowed. MK_EINVALID. */
-int membership_charter_parse(struct membership_charter **ret, const struct membership_files *files,
-                             struct mk_fault *reterr);
-int membership_charter_read(struct membership_charter **ret, struct mk_env *loop,
-                            const char *folder, struct mk_fault *reterr);
+[[nodiscard]] int membership_charter_parse(struct membership_charter **ret,
+                                           const struct membership_files *files,
+                                           struct mk_fault *reterr);
+[[nodiscard]] int membership_charter_read(struct membership_charter **ret, struct mk_env *loop,
+                                          const char *folder, struct mk_fault *reterr);
 void membership_charter_free(struct membership_charter *c); /* NULL is fine */
-int membership_charter_write(const struct membership_charter *c, struct mk_env *loop,
-                             const char *folder, struct mk_fault *reterr);
+[[nodiscard]] int membership_charter_write(const struct membership_charter *c, struct mk_env *loop,
+                                           const char *folder, struct mk_fault *reterr);
 
 /** May next replace c? Addresses may change and the trust may rise, but nothing else that counts.
  */

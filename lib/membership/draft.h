@@ -55,13 +55,15 @@ void membership_draft_withdraw_rekeys(struct membership_draft *d,
 void membership_draft_terminate(struct membership_draft *d, struct membership_record *x,
                                 membership_standing_d how, struct mk_str reason);
 /** Key changes count towards the records of their author, so that nobody can fill the list. */
-int membership_draft_append(struct membership_draft *d, const struct membership_record *x);
+[[nodiscard]] int membership_draft_append(struct membership_draft *d,
+                                          const struct membership_record *x);
 /** Addresses go into members' TOML files and onto terminals. */
-int membership_draft_check_address(struct membership_draft *d, struct mk_str address);
+[[nodiscard]] int membership_draft_check_address(struct membership_draft *d, struct mk_str address);
 
 /* --- votes.c --------------------------------------------------------------------------------- */
 
-int membership_draft_check_departure(struct membership_draft *d, const struct membership_record *x);
+[[nodiscard]] int membership_draft_check_departure(struct membership_draft *d,
+                                                   const struct membership_record *x);
 /** Of the two voters that release 0.3.0 allowed, the founder decides as it did there. */
 void membership_draft_cast(struct membership_draft *d, struct membership_record *x,
                            const struct membership_record *voter, membership_motion_d motion);
@@ -79,15 +81,16 @@ void membership_draft_choose_options(struct membership_draft *d, struct membersh
 
 /* --- invite.c -------------------------------------------------------------------------------- */
 
-int membership_draft_check_room_for_host(struct membership_draft *d,
-                                         const struct membership_record *but);
+[[nodiscard]] int membership_draft_check_room_for_host(struct membership_draft *d,
+                                                       const struct membership_record *but);
 int membership_draft_invite(struct membership_draft *d, const struct membership_invite *c,
                             membership_role_d role);
 
 /* --- names.c --------------------------------------------------------------------------------- */
 
 /** May the author invite x under that name? An admin's invitation may still need votes. */
-int membership_draft_check_name(struct membership_draft *d, const struct membership_record *x);
+[[nodiscard]] int membership_draft_check_name(struct membership_draft *d,
+                                              const struct membership_record *x);
 /** Gives a new invitation the votes of the open one that it repeats. */
 void membership_draft_keep_votes(const struct membership_draft *d, struct membership_record *x);
 /** Refuses the Accept of invitation x without consent, and otherwise records whose it has. */
@@ -101,8 +104,9 @@ int membership_draft_accept(struct membership_draft *d, const struct membership_
 
 /* --- roles.c --------------------------------------------------------------------------------- */
 
-int membership_draft_check_invite_role(struct membership_draft *d,
-                                       const struct membership_invite *c, membership_role_d role);
+[[nodiscard]] int membership_draft_check_invite_role(struct membership_draft *d,
+                                                     const struct membership_invite *c,
+                                                     membership_role_d role);
 /** The role of the key that replaces that of `old`. */
 membership_role_d membership_draft_inherited_role(const struct membership_draft *d,
                                                   const struct membership_record *old);

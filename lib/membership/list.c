@@ -67,9 +67,10 @@ void membership_list_load(struct membership_list *l, const struct mk_surfaces *s
                           &l->arena, NULL) == 0;
     mk_sort(l->v, l->n, sizeof *l->v, list_order);
     for (struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        /* A record is listed even without its details. */
         if (mk_map_get(s, surface + 1, MK_ID_BYTES(&x->id), &value) == 0)
-            mk_decode(&x->details, &membership_details_type, mk_arena_bytes(&l->arena, value),
-                      &l->arena, NULL);
+            (void)mk_decode(&x->details, &membership_details_type, mk_arena_bytes(&l->arena, value),
+                            &l->arena, NULL);
     }
     for (size_t i = 0; roster != NULL && i < roster->peers.n; i++) {
         struct membership_record *x = membership_list_of(l, &roster->peers.v[i]);
@@ -97,9 +98,10 @@ void membership_list_add_details(struct membership_list *l, struct mk_bytes key,
     struct membership_record *x =
         mk_decode(&id, &mk_id_type, key, NULL, NULL) == 0 ? membership_list_find(l, &id) : NULL;
 
+    /* A record is listed even without its details. */
     if (x != NULL)
-        mk_decode(&x->details, &membership_details_type, mk_arena_bytes(&l->arena, value),
-                  &l->arena, NULL);
+        (void)mk_decode(&x->details, &membership_details_type, mk_arena_bytes(&l->arena, value),
+                        &l->arena, NULL);
 }
 
 bool membership_list_is_whole(const struct membership_list *l, uint64_t members_version)

@@ -24,10 +24,12 @@ MK_STRUCT_DECLARE(membership_lease, MEMBERSHIP_LEASE_TABLE)
 MK_STRUCT_DECLARE(membership_state, MEMBERSHIP_STATE_TABLE)
 
 /** Files of one datum in JSON, with mode 0600. What is read is lent from a. */
-int membership_json_read(struct mk_env *loop, void *ret, const struct mk_type *type,
-                         const char *path, struct mk_arena *a, struct mk_fault *reterr);
-int membership_json_write(struct mk_env *loop, const char *path, const struct mk_type *type,
-                          const void *value, struct mk_fault *reterr);
+[[nodiscard]] int membership_json_read(struct mk_env *loop, void *ret, const struct mk_type *type,
+                                       const char *path, struct mk_arena *a,
+                                       struct mk_fault *reterr);
+[[nodiscard]] int membership_json_write(struct mk_env *loop, const char *path,
+                                        const struct mk_type *type, const void *value,
+                                        struct mk_fault *reterr);
 
 /** What a folder holds. All zero before it is read; end with membership_done(). */
 struct membership {
@@ -47,13 +49,13 @@ struct membership {
 };
 /** Reads the folder, also again; after a failure m is as it was. MK_ENOTFOUND: it is no member's.
  */
-int membership_read(struct membership *m, struct mk_env *loop, const char *folder,
-                    struct mk_fault *reterr);
+[[nodiscard]] int membership_read(struct membership *m, struct mk_env *loop, const char *folder,
+                                  struct mk_fault *reterr);
 void membership_done(struct membership *m);
 /** Of the charter's i-th organism; lent from a. */
 const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a);
 /** Writes m->state. A standing other than Member also deletes the tickets. */
-int membership_write_state(const struct membership *m, struct mk_fault *reterr);
+[[nodiscard]] int membership_write_state(const struct membership *m, struct mk_fault *reterr);
 /** Gives the network's open bonds to the society the hosts that m knows. coa_file_open() gives a
  * bond those that were known when it read the files. Cheap if nothing has changed. */
 void membership_require_hosts(const struct membership *m, struct mk_network *n);
@@ -96,10 +98,11 @@ int membership_call_wait(struct membership_call *c, const struct membership *m,
                          uint32_t timeout_ms);
 void membership_call_done(struct membership_call *c);
 /** Stores a newer roster that the call has verified. */
-int membership_keep_roster(struct membership *m, const struct membership_call *c,
-                           struct mk_fault *reterr);
+[[nodiscard]] int membership_keep_roster(struct membership *m, const struct membership_call *c,
+                                         struct mk_fault *reterr);
 /** Writes what the answer has that is new, and reads the folder again. */
-int membership_keep(struct membership *m, const struct membership_call *c, struct mk_fault *reterr);
+[[nodiscard]] int membership_keep(struct membership *m, const struct membership_call *c,
+                                  struct mk_fault *reterr);
 
 /* --- renewing (renewer.c) --------------------------------------------------------------------- */
 

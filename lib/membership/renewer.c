@@ -11,7 +11,8 @@
 /* `agent leave` and `agent join` change the folder beside a running door. */
 static bool renewer_has_left(struct membership_renewer *r)
 {
-    membership_read(&r->m, r->m.loop, r->m.folder, NULL);
+    /* If the folder cannot be read, what was last read counts. */
+    (void)membership_read(&r->m, r->m.loop, r->m.folder, NULL);
     return r->m.state.status.standing == membership_standing_Left;
 }
 
@@ -29,8 +30,9 @@ static void renewer_answered_cb(struct membership_call *c)
 
     if (r->writes_files)
         c->answer.files.n = 0;
+    /* The call reports its own error, and the next one learns the roster again. */
     if (c->status != 0)
-        membership_keep_roster(&r->m, c, NULL);
+        (void)membership_keep_roster(&r->m, c, NULL);
     else if (!renewer_has_left(r))
         c->status = membership_keep(&r->m, c, &c->fault);
     renewer_end(r);

@@ -10,7 +10,7 @@
 
 /** Letters and digits of ASCII, then also `-`, `_` and `.`. So a name is safe as a file's, and may
  * be shown to a model as it is. */
-bool membership_name_is_valid(struct mk_str name);
+[[nodiscard]] bool membership_name_is_valid(struct mk_str name);
 /** Are they the same name, in any case of letters? */
 bool membership_names_match(struct mk_str x, struct mk_str y);
 

@@ -9,7 +9,7 @@
 #define ORGANISM_QUERY_OWN 400000u
 
 /** MK_EINVALID with the mistake in a surface's `closed` or `closed_since`. */
-int organism_check_closed(const struct coa_organism *author, struct mk_fault *reterr);
+[[nodiscard]] int organism_check_closed(const struct coa_organism *author, struct mk_fault *reterr);
 /** Fills in o->own_queries. MK_EINVALID: a name is taken, or a type cannot be nested. */
 int organism_define_own_queries(struct organism *o, struct mk_fault *reterr);
 

@@ -126,8 +126,8 @@ struct code_map {
 
 /** From a member's or a replay's state (mk_hosted_state()); lent from a. False: the machine has no
  * code map. */
-bool organism_code_read(struct code_map *ret, const struct mk_machine *m,
-                        const struct mk_surfaces *s, struct mk_arena *a);
+[[nodiscard]] bool organism_code_read(struct code_map *ret, const struct mk_machine *m,
+                                      const struct mk_surfaces *s, struct mk_arena *a);
 /** The same from a committee, certified and at most max_age_ms old (0: any age). It blocks, and
  * returns the errors of a look-up. */
 int organism_code_fetch(struct mk_bond *b, struct code_map *ret, uint64_t max_age_ms,

@@ -30,7 +30,9 @@ static int composite_entry(struct mk_bytes *ret, const struct coa_observed *sour
     revision = organism_adopted(source, revision);
     if (mk_decode_at(mk_arena_take(a, t->size), t, key, revision, /* open= */ false, a, NULL) !=
         0) {
-        mk_decode_at(mk_arena_take(a, t->size), t, key, revision, /* open= */ true, a, reterr);
+        /* It only replaces the message, if the key is not merely of a later revision. */
+        (void)mk_decode_at(mk_arena_take(a, t->size), t, key, revision, /* open= */ true, a,
+                           reterr);
         return MK_EMALFORMED;
     }
     mk_buf_put(&entry, key.p, key.n);

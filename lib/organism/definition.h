@@ -60,8 +60,9 @@ int organism_encode_input(const struct organism *o, struct mk_bytes *ret, enum o
                           unsigned index, const void *input, struct mk_arena *a,
                           struct mk_fault *reterr);
 /** Decodes its answer, if it has one and ret is not NULL. The value is lent from a. */
-int organism_decode_answer(const struct coa_handler *h, void *ret, struct mk_bytes answer,
-                           struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int organism_decode_answer(const struct coa_handler *h, void *ret,
+                                         struct mk_bytes answer, struct mk_arena *a,
+                                         struct mk_fault *reterr);
 
 /* composite.c */
 /** Did it have a source at revision 0? Only then has its content the keys `members` and `enrol`. */

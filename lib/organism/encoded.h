@@ -25,8 +25,9 @@ bool organism_encoded_is_answer(struct organism_run *r, struct mk_bytes answer);
 
 /** The range of a query, as bindings/ffi/ffi.h has it. Its bounds are lent from the arena. Rules
  * use it, so the meaning of a query must never change. MK_EINVALID, MK_EMALFORMED, MK_ELIMIT. */
-int organism_range_parse(struct mk_range *ret, const struct mk_surface_spec *spec,
-                         struct mk_bytes query, struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int organism_range_parse(struct mk_range *ret, const struct mk_surface_spec *spec,
+                                       struct mk_bytes query, struct mk_arena *arena,
+                                       struct mk_fault *reterr);
 
 /* --- coalition/crypto.h on layouts and flat encodings (mk_encode_flat()) ---------------------- */
 
@@ -36,15 +37,15 @@ struct organism_value {
     struct mk_arena arena;
 };
 /** io is zero. The caller frees io->arena, also after MK_EINVALID. */
-int organism_value_decode(struct organism_value *io, struct mk_str layout, struct mk_bytes flat,
-                          struct mk_fault *reterr);
+[[nodiscard]] int organism_value_decode(struct organism_value *io, struct mk_str layout,
+                                        struct mk_bytes flat, struct mk_fault *reterr);
 /** Sets the types of io from "K>V"; they are lent from a. MK_EINVALID. */
 int organism_map_of_layout(struct mk_surface_spec *io, struct mk_str layout, struct mk_arena *a,
                            struct mk_fault *reterr);
 /** As coa_verify_proof(). A value that is present is appended to ret_flat. */
-int organism_encoded_verify_proof(struct coa_proven *ret, struct mk_buf *ret_flat,
-                                  struct mk_bytes proof, struct mk_bytes anchor,
-                                  const struct mk_surface_spec *map, struct mk_bytes key,
-                                  struct mk_fault *reterr);
+[[nodiscard]] int organism_encoded_verify_proof(struct coa_proven *ret, struct mk_buf *ret_flat,
+                                                struct mk_bytes proof, struct mk_bytes anchor,
+                                                const struct mk_surface_spec *map,
+                                                struct mk_bytes key, struct mk_fault *reterr);
 
 #endif

@@ -10,7 +10,7 @@
 /* --- the definition --------------------------------------------------------------------------- */
 
 /** Can each type grow where it does, and in that revision? MK_EINVALID with the place and why. */
-int organism_check_growth(const struct coa_organism *o, struct mk_fault *reterr);
+[[nodiscard]] int organism_check_growth(const struct coa_organism *o, struct mk_fault *reterr);
 /** The surfaces for the organism's readers, whose types skip later fields. Lent from a and o. */
 const struct mk_surface_spec *organism_open_surfaces(const struct coa_organism *o,
                                                      struct mk_arena *a);

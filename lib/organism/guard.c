@@ -4,6 +4,7 @@
 #include "organism/offline.h"
 #include "organism/state_limit.h"
 
+#include <internal/checked.h>
 #include <coalition/file.h>
 #include <internal/fiber.h>
 #include <internal/fatal_run.h>
@@ -300,7 +301,7 @@ static void guard_query_in_child(void *call, struct mk_buf *out)
 
 static struct mk_str guard_take(struct mk_arena *a, struct mk_reader *in)
 {
-    return mk_arena_str(a, mk_bytes_str(mk_read_bytes(in, mk_read_varint(in))));
+    return mk_arena_str(a, mk_bytes_str(mk_read_stated(in, mk_read_varint(in))));
 }
 
 static void guard_take_result(struct organism_run *r, struct mk_reader in)

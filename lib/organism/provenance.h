@@ -54,22 +54,24 @@ int organism_code_prove(struct mk_env *loop, struct mk_bond *b, struct mk_buf *o
 /** Do these bytes, or these hex digits, begin as such a proof? */
 bool organism_is_code_proof(struct mk_bytes proof);
 /** Nothing is verified; lent from proof and a. MK_EMALFORMED, MK_ELIMIT. */
-int organism_code_proof_decode(struct coa_code_proof *ret, struct mk_bytes proof,
-                               struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int organism_code_proof_decode(struct coa_code_proof *ret, struct mk_bytes proof,
+                                             struct mk_arena *a, struct mk_fault *reterr);
 /** Verifies one offline for a surface; lent from p and a. Of `rules`, only the age counts, and it
  * may be NULL. The errors are those of mk_proof_check(). MK_ESTALE also if the code map was read
  * before the result, and MK_EREFUSED if the module was not in force at that commit. */
-int organism_code_proof_verify(struct code_origin *ret, const struct coa_code_proof *p,
-                               const struct mk_surface_spec *surface,
-                               const struct mk_reference *anchor,
-                               const struct mk_proof_rules *rules, struct mk_arena *a,
-                               struct mk_fault *reterr);
+[[nodiscard]] int organism_code_proof_verify(struct code_origin *ret,
+                                             const struct coa_code_proof *p,
+                                             const struct mk_surface_spec *surface,
+                                             const struct mk_reference *anchor,
+                                             const struct mk_proof_rules *rules, struct mk_arena *a,
+                                             struct mk_fault *reterr);
 /** Both, with the anchor and the surface that a file has, as coa_proof_check(). MK_EREFUSED also if
  * the file names no module. */
-int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
-                              const struct coa_coalition_file *f, const char *component,
-                              const struct mk_proof_rules *rules, struct mk_arena *a,
-                              struct mk_fault *reterr);
+[[nodiscard]] int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
+                                            const struct coa_coalition_file *f,
+                                            const char *component,
+                                            const struct mk_proof_rules *rules, struct mk_arena *a,
+                                            struct mk_fault *reterr);
 
 /* For provenance_fetch.c. */
 uint64_t coa_code_boundary_commits(const struct coa_code_boundary *b, const char *surface);

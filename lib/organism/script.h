@@ -61,8 +61,8 @@ int organism_step_run(struct coa_test *t, struct mk_buf *out, const struct organ
 
 /* samples.c */
 /** Reads one sample from each line of a text. MK_EMALFORMED or MK_ELIMIT, with the line. */
-int organism_script_read(struct organism_script *s, const char *file, struct mk_str text,
-                         struct mk_fault *reterr);
+[[nodiscard]] int organism_script_read(struct organism_script *s, const char *file,
+                                       struct mk_str text, struct mk_fault *reterr);
 /** Appends the line from which organism_script_read() makes this step, without a line break. */
 void organism_sample_print(struct mk_buf *out, const struct organism *o,
                            const struct organism_step *step);

@@ -1,6 +1,7 @@
 /* timers.c - see timers.h. */
 #include "organism/timers.h"
 
+#include <internal/checked.h>
 #include <coalition/organism.h>
 
 #define TIMERS_SKIPS_MAX 5u
@@ -167,7 +168,7 @@ void organism_timers_load(struct organism_timers *t, struct mk_reader *in)
     in->failed |= n > ORGANISM_TIMERS_MAX;
     for (uint64_t i = 0; i < n && !in->failed; i++) {
         const uint64_t at_ms = mk_read_varint(in);
-        const struct mk_bytes name = mk_read_bytes(in, mk_read_varint(in));
+        const struct mk_bytes name = mk_read_stated(in, mk_read_varint(in));
         const uint8_t skips = with_skips ? mk_read_u8(in) : 0;
 
         in->failed |= name.n > MK_KEY_MAX || !mk_utf8_valid(name.p, name.n);

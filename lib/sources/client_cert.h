@@ -9,8 +9,9 @@ struct mk_env;
 /** Replaces each path, relative to folder, by the file's text, which is lent from a. A key is read
  * as a secret, so it may be sealed if the loop opens sealed files. On failure io is as it was:
  * MK_EINVALID, with the file and the reason. */
-int sources_client_certs_read(struct mk_env *loop, struct sources_client_certs *io,
-                              const char *folder, struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int sources_client_certs_read(struct mk_env *loop, struct sources_client_certs *io,
+                                            const char *folder, struct mk_arena *a,
+                                            struct mk_fault *reterr);
 /** Wipes the keys of a list that was read. */
 void sources_client_certs_wipe(struct sources_client_certs list);
 

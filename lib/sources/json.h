@@ -9,7 +9,7 @@
 #include "web/json.h"
 
 /** *ret is given, and NULL on failure. */
-const char *sources_json_parse(json_t **ret, struct mk_bytes text);
+[[nodiscard]] const char *sources_json_parse(json_t **ret, struct mk_bytes text);
 /** The value at a JSON pointer (RFC 6901). */
 const json_t *sources_json_pointer(const json_t *root, struct mk_str pointer);
 /** Unix ms of an RFC 3339 time in UTC. */

@@ -44,7 +44,7 @@ struct sources_decimal {
 };
 
 /** Reads "2000.10" or "2.0001e3": no sign, no blanks, up to 38 significant digits. */
-const char *sources_decimal_parse(struct sources_decimal *ret, struct mk_str text);
+[[nodiscard]] const char *sources_decimal_parse(struct sources_decimal *ret, struct mk_str text);
 struct sources_ratio sources_decimal_ratio(struct sources_decimal d);
 /** The mantissa of a text that needs no rounding at this scale. Zero is allowed. */
 const char *sources_decimal_exact(mk_i128_d *ret, struct mk_str text, unsigned scale);

@@ -13,7 +13,7 @@
 /** As files spell it: "binance". */
 const char *sources_venue_name(uint32_t venue);
 /** Any case, with or without the hyphen. False: there is no such venue. */
-bool sources_venue_parse(uint32_t *ret, const char *name);
+[[nodiscard]] bool sources_venue_parse(uint32_t *ret, const char *name);
 /** The least depth that Kraken offers for so many levels. */
 unsigned sources_kraken_depth(unsigned levels);
 /** Appends a symbol as a part of a URL: percent-encoded, with `lower` in small letters. */

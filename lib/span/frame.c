@@ -1,6 +1,8 @@
 /* frame.c - the frame as part of a content: its type, its defaults and its rules (span.h). */
 #include "span/span.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 MK_CHOICE_DEFINE(span_role, SPAN_ROLE_TABLE)
@@ -31,9 +33,8 @@ void span_complete(void *content, struct coa_tree *table)
 {
     struct span_frame *f = content;
 
-    if (coa_tree_at(table, "frame.patience") == NULL &&
-        __builtin_mul_overflow(f->window, PATIENCE_WINDOWS, &f->patience))
-        f->patience = UINT64_MAX;
+    if (coa_tree_at(table, "frame.patience") == NULL)
+        f->patience = mk_mul_sat(f->window, PATIENCE_WINDOWS);
 }
 
 /* Also counts the members of each role. */

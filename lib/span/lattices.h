@@ -32,18 +32,21 @@ MK_STRUCT_DECLARE(society_at, SOCIETY_AT_TABLE)
 /** For the form and the service of such a content. Reading a file sorts `members`, so completing
  * puts `lattices` into the same order. A span may name a voice's lattice instead of the voice. */
 void society_lattices_complete(void *content, struct coa_tree *table);
-int society_lattices_check(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int society_lattices_check(const void *content, struct mk_fault *reterr);
 /** The same where members may also have the roles of this mask. */
-int society_lattices_check_roles(const void *content, unsigned roles, struct mk_fault *reterr);
-int society_lattices_check_span(const void *content, const struct coa_organism_config *config,
-                                struct mk_fault *reterr);
+MK_NODISCARD int society_lattices_check_roles(const void *content, unsigned roles,
+                                              struct mk_fault *reterr);
+MK_NODISCARD int society_lattices_check_span(const void *content,
+                                             const struct coa_organism_config *config,
+                                             struct mk_fault *reterr);
 /** The stable id of a voice's lattice; NULL if the member is no voice of this content. */
 const struct mk_id *society_lattice_of(const void *content, const struct mk_member_id *voice);
 
 /** For commands: reads the file of such an organism, of this type. It must span the lattice, unless
  * that is NULL. ret is given. Returns an exit status. */
-int society_read_spanning(struct coa_tool *t, struct coa_organism_file *ret, const char *path,
-                          const char *type, const struct mk_id *lattice);
+MK_NODISCARD int society_read_spanning(struct coa_tool *t, struct coa_organism_file *ret,
+                                       const char *path, const char *type,
+                                       const struct mk_id *lattice);
 
 #ifdef __cplusplus
 }

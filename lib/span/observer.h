@@ -34,8 +34,8 @@ extern "C" {
     .command = &span_command_type, .evidenced = true
 
 /** span_check() for an organism that observes voices alone, and needs a window or a quorum. */
-int society_check_window(const void *content, struct mk_fault *reterr);
-int society_check_quorum(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int society_check_window(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int society_check_quorum(const void *content, struct mk_fault *reterr);
 /** span_machine_new(), but m is also freed on failure. It supplies the rules' forget_deployment. */
 int society_observe(struct mk_machine **ret, struct society_machine *m,
                     const struct span_rules *rules, const struct span_frame *frame,

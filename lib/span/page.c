@@ -270,7 +270,8 @@ static void page_put_data(struct society_page *p, struct mk_str query, struct mk
     for (unsigned i = 0; i < p->n_streams; i++) {
         uint64_t after = 0;
 
-        mk_str_u64(&after, mk_str_cut(&query, ','), UINT64_MAX);
+        /* Without a position the stream is shown from its beginning. */
+        (void)mk_str_u64(&after, mk_str_cut(&query, ','), UINT64_MAX);
         mk_buf_put_str(out, i > 0 ? "," : "");
         page_put_stream(p, &p->streams[i], after, out);
     }

@@ -1,6 +1,8 @@
 /* publish.c - see publish.h. */
 #include "span/publish.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 static struct society_machine *machine_of(const struct mk_machine *m)
@@ -68,7 +70,7 @@ int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot, stru
     if (s->later.scalars_type != NULL)
         memset(s->later.scalars, 0, s->later.scalars_type->size);
     if (machine_has_later_scalars(s) &&
-        mk_decode(s->later.scalars, s->later.scalars_type, mk_read_bytes(&in, mk_read_varint(&in)),
+        mk_decode(s->later.scalars, s->later.scalars_type, mk_read_stated(&in, mk_read_varint(&in)),
                   NULL, NULL) != 0)
         in.failed = true;
     if (in.failed || (s->scalars_type == NULL && in.n > 0))

@@ -83,12 +83,13 @@ MK_STRUCT_DECLARE(span_frame, SPAN_FRAME_TABLE)
 /** For the struct coa_form and the struct coa_service of a content that begins with a frame. */
 int span_shorten(struct coa_tree *table, struct mk_fault *reterr); /* role: voice by default */
 void span_complete(void *content, struct coa_tree *table);         /* patience: ten windows */
-int span_check(const void *content, struct mk_fault *reterr);
-int span_check_span(const void *content, const struct coa_organism_config *config,
-                    struct mk_fault *reterr);
+MK_NODISCARD int span_check(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int span_check_span(const void *content, const struct coa_organism_config *config,
+                                 struct mk_fault *reterr);
 /** span_check(), and that each member is the fabric, the clock, or has a role of the mask `roles`.
  */
-int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr);
+MK_NODISCARD int span_check_roles(const struct span_frame *f, unsigned roles,
+                                  struct mk_fault *reterr);
 extern const struct coa_command span_commands[]; /* `enrol`, `dismiss` and `accept-...` */
 /** The name of a choice among a service's `values`, from which `enrol --as` takes its roles. */
 #define SPAN_ROLE_NAMES "SourceRole"

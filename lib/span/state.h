@@ -251,8 +251,8 @@ void span_seat_done(struct span_seat *seat);
 void span_seats_clear(struct span *s);
 bool span_seat_has_record(const struct span_seat *seat, const struct mk_deployment *r);
 /** Checks its version, signature and trust. seat may be NULL. 0, or the result of mk_refuse(). */
-int span_check_record(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
-                      const struct span_seat *seat);
+[[nodiscard]] int span_check_record(const struct span *s, struct mk_apply *a,
+                                    const struct span_enrol *e, const struct span_seat *seat);
 /** Enrols a checked record, and forgets the rosters that were verified before. */
 void span_seat_replace(struct span *s, struct span_seat *seat, const struct mk_deployment *r);
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e);
@@ -277,8 +277,8 @@ bool span_same_roster(const struct mk_roster *known, const struct mk_roster *r);
 enum span_descent span_descent_of(const struct span *s, const struct span_seat *seat,
                                   const struct mk_deployment *r);
 /** May the sender move the seat to r? 0, or the result of mk_refuse(). */
-int span_check_descent(const struct span *s, struct mk_apply *a, const struct span_seat *seat,
-                       const struct mk_deployment *r);
+[[nodiscard]] int span_check_descent(const struct span *s, struct mk_apply *a,
+                                     const struct span_seat *seat, const struct mk_deployment *r);
 /** Has an AcceptDeployment of that member ever taken effect? */
 bool span_was_accepted(const struct span *s, const struct span_seat *seat);
 void span_approvals_forget(struct span *s, const struct mk_member_id *member);

@@ -22,17 +22,19 @@ void threshold_bls_sign(const struct threshold_bls *b, struct mk_buf *out,
                         const struct mk_scalar *secret, struct mk_bytes message);
 /** Verifies a signature under a key, or a partial under a public share. MK_EMALFORMED: it is no
  * point of the group; MK_ESIGNATURE. */
-int threshold_bls_verify(const struct threshold_bls *b, const struct mk_point *key,
-                         struct mk_bytes message, struct mk_bytes signature);
+MK_NODISCARD int threshold_bls_verify(const struct threshold_bls *b, const struct mk_point *key,
+                                      struct mk_bytes message, struct mk_bytes signature);
 /** Appends what the set's partials (by holder) combine to, unverified. MK_EMALFORMED. */
 int threshold_bls_combine(const struct threshold_bls *b, struct mk_buf *out, uint16_t set,
                           const struct mk_bytes *partials);
 /** Are all n signatures of one message right, each under its key? It costs one verification and a
  * few additions for each. hashed is the message's mk_point_of_hash(). seed must be unknown to those
  * who made the signatures: wrong ones then pass with a chance of 2^-63. */
-bool threshold_bls_verify_all(const struct threshold_bls *b, const struct mk_point *hashed,
-                              const struct mk_point *keys, const struct mk_point *signatures,
-                              size_t n, const uint8_t seed[32]);
+MK_NODISCARD bool threshold_bls_verify_all(const struct threshold_bls *b,
+                                           const struct mk_point *hashed,
+                                           const struct mk_point *keys,
+                                           const struct mk_point *signatures, size_t n,
+                                           const uint8_t seed[32]);
 
 #ifdef __cplusplus
 }

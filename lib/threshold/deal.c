@@ -3,6 +3,8 @@
  */
 #include "threshold/threshold.h"
 
+#include <internal/assert.h>
+
 #define DEAL_BOX_LEN (THRESHOLD_SCALAR_LEN + THRESHOLD_BOX_MORE)
 #define DEAL_SEED(seed) MK_BYTES(seed, 32)
 
@@ -206,8 +208,8 @@ void threshold_commitments(const struct threshold_ceremony *c, struct mk_buf *ou
         struct mk_point terms[THRESHOLD_SLOTS] = {0}, sum = {{0}};
 
         THRESHOLD_EACH (i, dealers) {
-            mk_point_decode(c->suite, &terms[i],
-                            deals[i].commitments.p + m * mk_point_len(c->suite));
+            MK_MUST(mk_point_decode(c->suite, &terms[i],
+                                    deals[i].commitments.p + m * mk_point_len(c->suite)));
             mk_point_add(c->suite, &sum, &sum, &terms[i]);
         }
         if (c->kind != THRESHOLD_CREATE)

@@ -8,6 +8,8 @@
  * where Z = h (A/w + D) + (r/w) P + E - s G has no part in G exactly if s is right. */
 #include "threshold/ecdsa.h"
 
+#include <internal/assert.h>
+
 #include <string.h>
 
 #define SECP (&mk_secp256k1)
@@ -128,7 +130,7 @@ static void ecdsa_images(const struct threshold_claim *c, struct mk_point ret[IM
 {
     struct mk_point h = threshold_second_generator(), r = {{0}};
 
-    mk_point_decode(SECP, &r, c->presignature->nonce.r);
+    MK_MUST(mk_point_decode(SECP, &r, c->presignature->nonce.r));
     mk_point_mul(SECP, &ret[IMAGE_A], &values[SECRET_A], NULL);
     threshold_add_multiple(SECP, &ret[IMAGE_A], &values[SECRET_RHO], &h);
     mk_point_mul(SECP, &ret[IMAGE_W], &values[SECRET_A], &r);

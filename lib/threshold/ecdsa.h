@@ -85,8 +85,8 @@ void threshold_ecdsa_sign(const struct threshold_presignature *p, struct mk_buf 
 int threshold_ecdsa_combine(const struct threshold_presignature *p, struct mk_buf *out,
                             uint16_t signers, const struct mk_bytes *partials);
 /** 0 or MK_ESIGNATURE, also for a high s or a wrong recovery id. */
-int threshold_ecdsa_verify(const struct mk_point *key, const uint8_t digest[32],
-                           struct mk_bytes signature);
+MK_NODISCARD int threshold_ecdsa_verify(const struct mk_point *key, const uint8_t digest[32],
+                                        struct mk_bytes signature);
 
 /** The claim that a partial was computed as it should be. */
 struct threshold_claim {
@@ -100,7 +100,7 @@ struct threshold_claim {
 void threshold_ecdsa_prove(const struct threshold_claim *c, struct mk_buf *out,
                            const struct mk_scalar *share, const struct threshold_presecret *secret,
                            const uint8_t seed[32]);
-bool threshold_ecdsa_check(const struct threshold_claim *c, struct mk_bytes proof);
+MK_NODISCARD bool threshold_ecdsa_check(const struct threshold_claim *c, struct mk_bytes proof);
 
 #ifdef __cplusplus
 }

@@ -55,14 +55,15 @@ uint16_t threshold_frost_begin_own(const struct threshold_frost *f, struct thres
 void threshold_frost_sign(const struct threshold_session *s, struct mk_buf *out, unsigned i,
                           const struct mk_scalar *share, struct threshold_nonce *nonce);
 /** Is it the partial of holder i, who has this pair and this public share? */
-bool threshold_frost_check(const struct threshold_session *s, unsigned i, struct mk_bytes partial,
-                           const struct threshold_pair *pair, const struct mk_point *public_share);
+MK_NODISCARD bool threshold_frost_check(const struct threshold_session *s, unsigned i,
+                                        struct mk_bytes partial, const struct threshold_pair *pair,
+                                        const struct mk_point *public_share);
 /** Appends what the partials (by holder) combine to, unverified. MK_EMALFORMED. */
 int threshold_frost_combine(const struct threshold_session *s, struct mk_buf *out,
                             const struct mk_bytes *partials);
 /** 0 or MK_ESIGNATURE. key: encoded, with its first byte also for BIP-340. */
-int threshold_frost_verify(const struct threshold_frost *f, const uint8_t *key,
-                           struct mk_bytes message, struct mk_bytes signature);
+MK_NODISCARD int threshold_frost_verify(const struct threshold_frost *f, const uint8_t *key,
+                                        struct mk_bytes message, struct mk_bytes signature);
 
 #ifdef __cplusplus
 }

@@ -20,8 +20,8 @@ extern "C" {
 void threshold_ibe_seal(struct mk_buf *out, const struct mk_point *public_key,
                         const struct mk_point *hashed, const struct mk_id *key);
 /** MK_EMALFORMED; MK_ESIGNATURE: the box was changed, or the signature is not the one for it. */
-int threshold_ibe_open(struct mk_id *ret_key, const struct mk_point *signature,
-                       const struct mk_point *hashed, struct mk_bytes box);
+[[nodiscard]] int threshold_ibe_open(struct mk_id *ret_key, const struct mk_point *signature,
+                                     const struct mk_point *hashed, struct mk_bytes box);
 
 #ifdef __cplusplus
 }

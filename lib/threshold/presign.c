@@ -1,6 +1,8 @@
 /* presign.c - the three steps that make a batch of ECDSA presignatures (ecdsa.h). */
 #include "threshold/ecdsa.h"
 
+#include <internal/assert.h>
+
 #include <string.h>
 
 #define SECP (&mk_secp256k1)
@@ -201,11 +203,14 @@ int threshold_presign_step2(const struct threshold_batch *b, struct mk_buf *out,
             threshold_count(b->signers & ~THRESHOLD_ONE(dealer) & THRESHOLD_ALL(i - 1));
         struct threshold_box box = presign_box(b, dealer, i);
 
-        if (dealer == i)
+        if (dealer == i) {
             presign_deal(b, plain, THRESHOLD_ONE(i), seed);
-        else
-            threshold_box_open(&box, &plain[i], kex_secret,
-                               MK_BYTES(b->said[0][dealer].p + place * length, length));
+        } else if (threshold_box_open(&box, &plain[i], kex_secret,
+                                      MK_BYTES(b->said[0][dealer].p + place * length, length)) !=
+                   0) {
+            mk_buf_wipe(&plain[i]);
+            return MK_ESIGNATURE;
+        }
         if (!presign_add(b, secrets, &plain[i]))
             return MK_ESIGNATURE;
     }
@@ -281,7 +286,7 @@ void threshold_presign_step3(const struct threshold_batch *b, struct mk_buf *out
     for (unsigned item = 0; item < b->items; item++) {
         struct mk_point p = {{0}};
 
-        mk_point_decode(SECP, &p, presign_nonce(b, item)->r);
+        MK_MUST(mk_point_decode(SECP, &p, presign_nonce(b, item)->r));
         mk_point_mul(SECP, &p, &secrets[item].a, &p);
         threshold_put_point(SECP, out, &p);
     }

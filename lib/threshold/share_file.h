@@ -51,7 +51,8 @@ struct threshold_lock {
     struct mk_id master;
 };
 /** Reads all but the master from a file's text. MK_EMALFORMED. */
-int threshold_lock_parse(struct threshold_lock *ret, struct mk_bytes text, struct mk_fault *reterr);
+MK_NODISCARD int threshold_lock_parse(struct threshold_lock *ret, struct mk_bytes text,
+                                      struct mk_fault *reterr);
 /** Derives the master from a key file's bytes or a password. As slow as mk_argon2id(), and it fails
  * alike. */
 int threshold_lock_derive(struct threshold_lock *io, struct mk_bytes secret,
@@ -60,8 +61,9 @@ int threshold_lock_derive(struct threshold_lock *io, struct mk_bytes secret,
 void threshold_shares_seal(const struct threshold_lock *lock, struct mk_buf *out,
                            const struct threshold_share_file *file, const uint8_t fresh[32]);
 /** MK_EMALFORMED; MK_ESIGNATURE: another master, or damage. */
-int threshold_shares_open(const struct threshold_lock *lock, struct threshold_shares *ret,
-                          struct mk_bytes text, struct mk_fault *reterr);
+MK_NODISCARD int threshold_shares_open(const struct threshold_lock *lock,
+                                       struct threshold_shares *ret, struct mk_bytes text,
+                                       struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

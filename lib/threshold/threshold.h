@@ -108,13 +108,13 @@ struct threshold_box {
     unsigned from, to; /* holders; both are left out of the key where `to` is 0 */
 };
 /** False for a key of small order, to which nothing can be sealed. */
-bool threshold_kex_valid(const struct mk_b32 *kex);
+MK_NODISCARD bool threshold_kex_valid(const struct mk_b32 *kex);
 /** Appends the box. An ephemeral secret seals one text only. MK_EREFUSED: kex is not valid. */
 int threshold_box_seal(const struct threshold_box *b, struct mk_buf *out,
                        const uint8_t ephemeral[32], struct mk_bytes plain);
 /** These append the plain text, by the recipient's secret or by the sender's. MK_ESIGNATURE. */
-int threshold_box_open(const struct threshold_box *b, struct mk_buf *out,
-                       const uint8_t kex_secret[32], struct mk_bytes box);
+MK_NODISCARD int threshold_box_open(const struct threshold_box *b, struct mk_buf *out,
+                                    const uint8_t kex_secret[32], struct mk_bytes box);
 int threshold_box_audit(const struct threshold_box *b, struct mk_buf *out,
                         const uint8_t ephemeral[32], struct mk_bytes box);
 
@@ -155,8 +155,9 @@ int threshold_deal_make(const struct threshold_ceremony *c, struct threshold_dea
                         struct mk_arena *a);
 /** What anybody can check. NULL, or the rule that it breaks: "commitments", "encoding", "constant"
  * (where one is given), "possession" or "shares". */
-const char *threshold_deal_check(const struct threshold_ceremony *c, const struct threshold_deal *d,
-                                 unsigned dealer, const struct mk_point *constant);
+MK_NODISCARD const char *threshold_deal_check(const struct threshold_ceremony *c,
+                                              const struct threshold_deal *d, unsigned dealer,
+                                              const struct mk_point *constant);
 /** A holder's new share from checked deals, which are by holder. Returns 0, or the first dealer
  * whose share for it is wrong. */
 unsigned threshold_share_take(const struct threshold_ceremony *c, struct mk_scalar *ret,

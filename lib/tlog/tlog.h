@@ -62,7 +62,7 @@ uint64_t tlog_level_size(int level, uint64_t size);
 struct tlog_tile tlog_tile_of(int level, uint64_t index, uint64_t size);
 /** "tile/0/x001/234.p/7"; returns out. Parsing accepts this form alone, else MK_EMALFORMED. */
 const char *tlog_tile_path(struct tlog_tile tile, char out[TLOG_TILE_PATH_MAX]);
-int tlog_tile_parse(struct tlog_tile *ret, struct mk_str path);
+MK_NODISCARD int tlog_tile_parse(struct tlog_tile *ret, struct mk_str path);
 /** Appends an entry of less than 64 KiB to a bundle; takes the next one (lent) from it. */
 void tlog_bundle_put(struct mk_buf *out, struct mk_bytes entry);
 struct mk_bytes tlog_bundle_next(struct mk_reader *bundle);
@@ -97,10 +97,10 @@ struct mk_bytes tlog_tree_tile(const struct tlog_tree *t, struct tlog_tile tile)
  */
 struct mk_str tlog_cut(struct mk_str *io, char separator);
 /** Decimal without a sign or leading zeros; a hash in base64. MK_EMALFORMED. */
-int tlog_number_parse(uint64_t *ret, struct mk_str text);
-int tlog_hash_parse(struct mk_b32 *ret, struct mk_str text);
+MK_NODISCARD int tlog_number_parse(uint64_t *ret, struct mk_str text);
+MK_NODISCARD int tlog_hash_parse(struct mk_b32 *ret, struct mk_str text);
 /** One byte or more in base64; lent from a. MK_EMALFORMED. */
-int tlog_bytes_parse(struct mk_bytes *ret, struct mk_str text, struct mk_arena *a);
+MK_NODISCARD int tlog_bytes_parse(struct mk_bytes *ret, struct mk_str text, struct mk_arena *a);
 /** A text file without what editors add: no byte order mark, no CR, and one newline at its end.
  * Lent from a. */
 struct mk_str tlog_text_clean(struct mk_bytes file, struct mk_arena *a);
@@ -119,8 +119,8 @@ struct tlog_key {
 };
 /** Reads "NAME+ID+BASE64", or the bare base64 of an ECDSA key. Lent from text and a. MK_EMALFORMED.
  */
-int tlog_key_parse(struct tlog_key *ret, struct mk_str text, struct mk_arena *a,
-                   struct mk_fault *reterr);
+MK_NODISCARD int tlog_key_parse(struct tlog_key *ret, struct mk_str text, struct mk_arena *a,
+                                struct mk_fault *reterr);
 /** Appends "NAME+ID+BASE64". */
 void tlog_key_put(struct mk_buf *out, const struct tlog_key *k);
 
@@ -128,9 +128,9 @@ struct tlog_note {
     struct mk_str text, signatures; /* whole lines; lent from the input */
 };
 /** Checks the form and no signature. MK_EMALFORMED, MK_ELIMIT. */
-int tlog_note_parse(struct tlog_note *ret, struct mk_str in, struct mk_fault *reterr);
+MK_NODISCARD int tlog_note_parse(struct tlog_note *ret, struct mk_str in, struct mk_fault *reterr);
 /** 0; MK_ENOTFOUND: no line is of this key; MK_ESIGNATURE: one is, and is invalid. */
-int tlog_note_verify(const struct tlog_note *n, const struct tlog_key *k);
+MK_NODISCARD int tlog_note_verify(const struct tlog_note *n, const struct tlog_key *k);
 
 /** Appends what a cosigner signs; appends its signature line. */
 void tlog_cosignature_message(struct mk_buf *out, uint64_t unix_s, struct mk_bytes text);
@@ -143,7 +143,8 @@ struct tlog_checkpoint {
     struct mk_b32 root;
 };
 /** Reads a note's text (lent) and ignores extension lines. MK_EMALFORMED. */
-int tlog_checkpoint_parse(struct tlog_checkpoint *ret, struct mk_str text, struct mk_fault *reterr);
+MK_NODISCARD int tlog_checkpoint_parse(struct tlog_checkpoint *ret, struct mk_str text,
+                                       struct mk_fault *reterr);
 /** Appends its three lines. */
 void tlog_checkpoint_put(struct mk_buf *out, const struct tlog_checkpoint *c);
 
@@ -155,8 +156,8 @@ struct tlog_proof {
     struct mk_str checkpoint; /* with its signatures */
 };
 /** Checks the form of all but the checkpoint. Lent from text and a. MK_EMALFORMED. */
-int tlog_proof_parse(struct tlog_proof *ret, struct mk_str text, struct mk_arena *a,
-                     struct mk_fault *reterr);
+MK_NODISCARD int tlog_proof_parse(struct tlog_proof *ret, struct mk_str text, struct mk_arena *a,
+                                  struct mk_fault *reterr);
 /** Appends the file. */
 void tlog_proof_put(struct mk_buf *out, const struct tlog_proof *p);
 

@@ -135,10 +135,10 @@ enum voice_stream voice_stream_of(struct mk_str name);
 struct voice_cites voice_cites_of(const struct mk_type *type, const void *item);
 
 /** Checks the rules that one item of a stream can break by itself. MK_EMALFORMED names the rule. */
-int voice_check(enum voice_stream stream, const void *item, struct mk_fault *reterr);
+MK_NODISCARD int voice_check(enum voice_stream stream, const void *item, struct mk_fault *reterr);
 /** mk_decode() into the stream's type, then voice_check(). */
-int voice_decode(void *ret, enum voice_stream stream, struct mk_bytes item, struct mk_arena *arena,
-                 struct mk_fault *reterr);
+MK_NODISCARD int voice_decode(void *ret, enum voice_stream stream, struct mk_bytes item,
+                              struct mk_arena *arena, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

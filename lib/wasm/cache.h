@@ -30,7 +30,7 @@ void wasm_cache_put(const struct wasm_cache *c, const struct mk_id *key, struct 
 void wasm_cache_lock(const struct wasm_cache *c, const struct mk_id *key);
 
 /** Appends a whole regular file. False: it cannot, or that has over `max` bytes. */
-bool wasm_read_descriptor(struct mk_buf *out, int fd, size_t max);
-bool wasm_write_descriptor(int fd, struct mk_bytes bytes);
+[[nodiscard]] bool wasm_read_descriptor(struct mk_buf *out, int fd, size_t max);
+[[nodiscard]] bool wasm_write_descriptor(int fd, struct mk_bytes bytes);
 
 #endif

@@ -35,7 +35,7 @@ bool wasm_engine_version_parse(struct wasm_engine_version *ret, struct mk_str te
 bool wasm_engine_version_of_file(struct wasm_engine_version *ret, const char *path);
 /** Finds the version of a library from dlopen(), of any line, and calls nothing in it. False: it
  * states none. */
-bool wasm_engine_version_read(struct wasm_engine_version *ret, void *library);
+[[nodiscard]] bool wasm_engine_version_read(struct wasm_engine_version *ret, void *library);
 /** Of the engine that this process has loaded; static. NULL: it has loaded none. */
 const char *wasm_engine_version(void);
 

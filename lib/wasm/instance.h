@@ -15,8 +15,8 @@ struct wasm_code;
 /** The loaded code with this key, of which it takes a reference; or NULL. */
 struct wasm_code *wasm_code_find(const struct mk_id *key);
 /** Loads the engine's own output, which must be authentic. MK_EMALFORMED. */
-int wasm_code_load(struct wasm_code **ret, const struct mk_id *key, struct mk_bytes compiled,
-                   struct mk_fault *reterr);
+[[nodiscard]] int wasm_code_load(struct wasm_code **ret, const struct mk_id *key,
+                                 struct mk_bytes compiled, struct mk_fault *reterr);
 void wasm_code_release(struct wasm_code *code); /* NULL is fine */
 /** fork(), at a moment when no other thread is changing the engine's tables. */
 pid_t wasm_code_fork(void);

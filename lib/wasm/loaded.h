@@ -36,7 +36,8 @@ static inline struct wasm_loaded *wasm_runner_of(const struct wasm_module *m)
 }
 
 /** Reads a compiler's output, which has no manifest yet. As wasm_module_read(). */
-int wasm_unsealed_read(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr);
+[[nodiscard]] int wasm_unsealed_read(struct wasm_module **ret, struct mk_bytes bytes,
+                                     struct mk_fault *reterr);
 
 /** pool.c: an instance that no other call uses until it is returned. Its memory may be closed. */
 struct wasm_instance *wasm_pool_take(struct wasm_loaded *m);

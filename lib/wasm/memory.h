@@ -39,6 +39,6 @@ void wasm_memory_close(struct wasm_memory *m);
 /** Names the memory that this thread writes from now on, or NULL. See wasm_claim_signals(). */
 void wasm_memory_use(struct wasm_memory *m);
 /** For the handler of a fault at this address. True: the access can be repeated. */
-bool wasm_memory_allow_write(const void *address);
+[[nodiscard]] bool wasm_memory_allow_write(const void *address);
 
 #endif

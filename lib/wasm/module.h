@@ -31,9 +31,11 @@ struct wasm_module {
 /** Reads an organism's module, and checks its sections, imports, exports, sizes and manifest, with
  * the whole definition. Only compiling validates its instructions. bytes are copied, and the result
  * is given. MK_EMALFORMED; MK_ELIMIT; MK_ENOTSUP: it needs a later ABI. */
-int wasm_module_read(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr);
+[[nodiscard]] int wasm_module_read(struct wasm_module **ret, struct mk_bytes bytes,
+                                   struct mk_fault *reterr);
 /** The same for an interpreter. */
-int wasm_interpreter_read(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr);
+[[nodiscard]] int wasm_interpreter_read(struct wasm_module **ret, struct mk_bytes bytes,
+                                        struct mk_fault *reterr);
 /** Gives m its interpreter, of which it takes a reference. Only compiling and running need that.
  * MK_EINVALID: m names another one, or their memories do not fit. */
 int wasm_module_link(struct wasm_module *m, struct wasm_module *interpreter,
@@ -76,7 +78,7 @@ void wasm_engine_set_library(const char *path);
 void wasm_engine_set_fallback_cache(const char *dir);
 /** Loads Wasmtime, unless it is loaded. *ret_path, if asked for, is static. MK_ENOTSUP with what to
  * install. */
-int wasm_engine_load(const char **ret_path, struct mk_fault *reterr);
+[[nodiscard]] int wasm_engine_load(const char **ret_path, struct mk_fault *reterr);
 
 /** Makes a linked module ready to run. It takes the machine code from this user's cache, or else
  * compiles it in a child process with limits on time and memory. It runs none of the module's code.
@@ -124,6 +126,6 @@ int wasm_seal(struct mk_buf *out, struct mk_bytes code, const struct wasm_manife
               struct mk_fault *reterr);
 
 /** Converts WebAssembly text with the engine, for tests. MK_ENOTSUP, MK_EMALFORMED. */
-int wasm_from_text(struct mk_buf *out, struct mk_str text, struct mk_fault *reterr);
+[[nodiscard]] int wasm_from_text(struct mk_buf *out, struct mk_str text, struct mk_fault *reterr);
 
 #endif

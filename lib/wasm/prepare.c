@@ -76,6 +76,7 @@ static struct wasm_code *prepare_look_up(const struct mk_id *key)
     if (code != NULL)
         return code;
     wasm_cache_open(&cache);
+    /* An entry that does not load leaves code NULL. */
     if (wasm_cache_get(&cache, &compiled, &entry, key))
         (void)wasm_code_load(&code, key, compiled, NULL);
     wasm_cache_close(&cache);

@@ -31,7 +31,8 @@ struct wasm_outline {
 uint32_t wasm_read_u32(struct mk_reader *in);
 
 /** Checks all but the instructions, globals and elements. MK_EMALFORMED, MK_ELIMIT. */
-int wasm_outline_read(struct wasm_outline *ret, struct mk_bytes file, struct mk_fault *reterr);
+[[nodiscard]] int wasm_outline_read(struct wasm_outline *ret, struct mk_bytes file,
+                                    struct mk_fault *reterr);
 /** Writes the active data segments to a memory of memory_min bytes. */
 void wasm_outline_load_data(const struct wasm_outline *o, uint8_t *memory);
 

@@ -6,9 +6,10 @@
 #include <mosaik/datum.h>
 
 /** Is a value of this type cheap enough to decode? t may be NULL. MK_ELIMIT, MK_EMALFORMED. */
-int wasm_type_check(const struct mk_type *t, struct mk_fault *reterr);
+[[nodiscard]] int wasm_type_check(const struct mk_type *t, struct mk_fault *reterr);
 /** The same for the content's layout, and for reading its defaults. It lets a malformed layout
  * pass. */
-int wasm_content_check(struct mk_str layout, struct mk_str defaults, struct mk_fault *reterr);
+[[nodiscard]] int wasm_content_check(struct mk_str layout, struct mk_str defaults,
+                                     struct mk_fault *reterr);
 
 #endif

@@ -19,7 +19,7 @@ bool web_u64(uint64_t *ret, const json_t *v);
 struct mk_str web_get_str(const json_t *o, const char *key);
 const char *web_get_text(const json_t *o, const char *key);
 uint64_t web_get_number(const json_t *o, const char *key);
-bool web_get_u64(uint64_t *ret, const json_t *o, const char *key);
+[[nodiscard]] bool web_get_u64(uint64_t *ret, const json_t *o, const char *key);
 struct mk_id web_get_id(const json_t *o, const char *key);
 /** Is the member there, and not null? Is it this text? */
 bool web_has(const json_t *o, const char *key);
@@ -28,12 +28,12 @@ void web_set_number(json_t *o, const char *key, uint64_t number);
 
 /** An object or a list without repeated keys, which may follow a byte order mark. NULL: it is none,
  * and reterr has the line. */
-json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr);
+[[nodiscard]] json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr);
 /** Of a text's commas and opening brackets. 18,000 registrations at a relay have a quarter. */
 #define WEB_VALUES_MAX 500000u
 /** MK_ELIMIT if the text may hold more values than that. Call it before you parse a large body of
  * a stranger: a tree can take dozens of times the bytes of its text, so length is a poor bound. */
-int web_check_values(struct mk_bytes text, struct mk_fault *reterr);
+[[nodiscard]] int web_check_values(struct mk_bytes text, struct mk_fault *reterr);
 /** A datum as mk_print_json() has it. */
 json_t *web_json_of(const struct mk_type *type, const void *value);
 /** Strings: of a buffer, which is taken; of bytes in hex. */

@@ -16,7 +16,7 @@ struct web_reader {
 
 void web_reader_open(struct web_reader *j, struct mk_bytes text, struct mk_arena *a);
 /** 0, or MK_EMALFORMED with the first bad field. */
-int web_reader_close(struct web_reader *j, struct mk_fault *reterr);
+[[nodiscard]] int web_reader_close(struct web_reader *j, struct mk_fault *reterr);
 /** Fails, unless it has failed before. */
 void web_reader_fail(struct web_reader *j, const char *key, const char *rule);
 

@@ -60,13 +60,14 @@ MK_SEQ_DECLARE(agent_variants, agent_axis)
 MK_STRUCT_DECLARE(agent_life, AGENT_LIFE_TABLE)
 /** For a form's shorten(): refuses an amount like "5000", whose quotes alone would make it a
  * million times as much. A coa_small_amount needs no such check. paths ends with NULL. */
-int agent_check_amounts(struct coa_tree *table, const char *const *paths, struct mk_fault *reterr);
+MK_NODISCARD int agent_check_amounts(struct coa_tree *table, const char *const *paths,
+                                     struct mk_fault *reterr);
 
 extern const struct agent_life agent_life_defaults;
 /** Reads [life] from an organism file; without one, the defaults. Texts are lent from a.
  * MK_EMALFORMED with file:line:column. */
-int agent_life_read(struct agent_life *ret, const char *file, struct mk_bytes text,
-                    struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int agent_life_read(struct agent_life *ret, const char *file, struct mk_bytes text,
+                                 struct mk_arena *a, struct mk_fault *reterr);
 
 #define AGENT_VERDICT_TABLE(F, S)                \
     F(S, Inconclusive, 0, mk_unit, inconclusive) \

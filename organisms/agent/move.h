@@ -32,8 +32,9 @@ MK_STRUCT_DECLARE(agent_move, AGENT_MOVE_TABLE)
 
 /** Reads the file for an agent with that [life], whose `grant` gives `boot` and `lead` their
  * defaults and limits. Texts are lent from a. MK_EMALFORMED with the file's name and the rule. */
-int agent_move_read(struct agent_move *ret, const struct agent_life *life, const char *file,
-                    struct mk_bytes text, struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int agent_move_read(struct agent_move *ret, const struct agent_life *life,
+                                  const char *file, struct mk_bytes text, struct mk_arena *a,
+                                  struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -29,14 +29,15 @@ struct mk_b16 almanac_observation_record(uint64_t seq, uint64_t unix_ms);
 struct almanac_observation almanac_observe(const struct mk_key *key, const struct mk_id *module_id,
                                            uint64_t seq, uint64_t unix_ms);
 /** 0, or MK_ESIGNATURE. */
-int almanac_observation_verify(const struct almanac_observation *o, const struct mk_id *module_id,
-                               uint64_t seq);
+MK_NODISCARD int almanac_observation_verify(const struct almanac_observation *o,
+                                            const struct mk_id *module_id, uint64_t seq);
 
 /** What even a dishonest majority cannot forge: the stream's item at `index` must have the number
  * that follows from first_seq, and each observation its signature. 0, or MK_ECONFLICT with the
  * rule. */
-int almanac_tick_check(const struct almanac_tick *t, uint64_t index, uint64_t first_seq,
-                       const struct mk_id *module_id, struct mk_fault *reterr);
+MK_NODISCARD int almanac_tick_check(const struct almanac_tick *t, uint64_t index,
+                                    uint64_t first_seq, const struct mk_id *module_id,
+                                    struct mk_fault *reterr);
 
 /** When a tick happened, in unix ms. time_ms is the greatest median up to this tick, so it never
  * goes back; look-ups use it. */

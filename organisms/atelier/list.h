@@ -40,7 +40,8 @@ struct atelier_candidate atelier_list_candidate(const struct atelier_list *l,
                                                 const struct atelier_content *c,
                                                 struct mk_bytes kept, struct mk_arena *a);
 /** False: it is no valid transaction of that chain. ret is lent from raw. */
-bool atelier_entry_decode(struct atelier_entry *ret, struct mk_bytes raw, uint64_t chain_id);
+[[nodiscard]] bool atelier_entry_decode(struct atelier_entry *ret, struct mk_bytes raw,
+                                        uint64_t chain_id);
 /** A pool's valid orders in the order of a block; lent from them and from a. */
 struct atelier_entries atelier_list_orders(struct unseal_orders orders, uint64_t chain_id,
                                            struct mk_arena *a);

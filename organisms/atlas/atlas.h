@@ -52,7 +52,7 @@ MK_STRUCT_DECLARE(atlas_card, ATLAS_CARD_TABLE)
  * encoding without the signature. */
 void atlas_card_sign(struct atlas_card *card, const struct mk_id *module_id,
                      const struct mk_key *operator_);
-int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_id);
+MK_NODISCARD int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_id);
 
 /* --- what the committee has observed: surface `observed`, from revision 1 ----------------------
  */
@@ -157,8 +157,8 @@ MK_STRUCT_DECLARE(atlas_directory, ATLAS_DIRECTORY_TABLE)
 
 /** Did this Atlas certify exactly these cards, and did the operator that each names sign it? Pure.
  * Errors as mk_certified_map_check(). */
-int atlas_directory_check(const struct atlas_directory *d, const struct mk_reference *atlas,
-                          struct mk_fault *reterr);
+MK_NODISCARD int atlas_directory_check(const struct atlas_directory *d,
+                                       const struct mk_reference *atlas, struct mk_fault *reterr);
 
 /* --- running it --------------------------------------------------------------------------- */
 
@@ -172,7 +172,8 @@ int atlas_machine_new(struct mk_machine **ret, struct mk_bytes content, struct m
 /* --- reading it ------------------------------------------------------------------------------ */
 
 /** Follows the cards; see map.h for cbs (may be NULL). */
-int atlas_read(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs, void *owner);
+MK_NODISCARD int atlas_read(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs,
+                            void *owner);
 /** The card of a member in a followed map; lent from arena and the map. MK_ENOTFOUND. */
 int atlas_card_of(const struct mk_map *m, const struct mk_member_id *member, struct atlas_card *ret,
                   struct mk_arena *arena);
@@ -180,8 +181,8 @@ int atlas_card_of(const struct mk_map *m, const struct mk_member_id *member, str
 bool atlas_next(const struct mk_map *m, struct mk_id *cursor, struct atlas_card *ret,
                 struct mk_arena *arena);
 /** Follows `observed`. It does not sync while the committee works by revision 0. */
-int atlas_read_observed(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs,
-                        void *owner);
+MK_NODISCARD int atlas_read_observed(struct mk_bond *b, struct mk_map **ret,
+                                     const struct mk_map_cbs *cbs, void *owner);
 /** A member by its card and by what was observed. A certified marker overrules the card. */
 struct atlas_standing {
     bool has_card;

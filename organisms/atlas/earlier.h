@@ -18,8 +18,8 @@ MK_OPTION_DECLARE(atlas_opt_earlier_card, atlas_earlier_card)
 MK_STRUCT_DECLARE(atlas_earlier, ATLAS_EARLIER_TABLE)
 
 /** Follows `earlier`. It does not sync while the committee works by an older revision. */
-int atlas_read_earlier(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs,
-                       void *owner);
+[[nodiscard]] int atlas_read_earlier(struct mk_bond *b, struct mk_map **ret,
+                                     const struct mk_map_cbs *cbs, void *owner);
 /** The earlier card in a followed map, which may be NULL. None also if its signature does not
  * verify. Lent from arena and the map. */
 struct atlas_opt_earlier_card atlas_earlier_of(const struct mk_map *earlier,

@@ -77,7 +77,8 @@ extern const struct coa_command atlas_commands[];
 int atlas_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
 
 /** 0, or MK_ESIGNATURE when it is not by `before`. */
-int atlas_set_operator_verify(const struct atlas_set_operator *s, const struct mk_id *module_id,
-                              const struct mk_peer *before);
+[[nodiscard]] int atlas_set_operator_verify(const struct atlas_set_operator *s,
+                                            const struct mk_id *module_id,
+                                            const struct mk_peer *before);
 
 #endif

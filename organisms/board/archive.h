@@ -61,8 +61,8 @@ void board_segment_put(struct mk_buf *segment, const struct board_archived *r);
 bool board_segment_next(struct mk_reader *rest, struct mk_bytes *ret);
 /** Decodes a record and checks that its parts agree; lent from in and a. MK_EMALFORMED. It does not
  * check the hash. */
-int board_archived_decode(struct board_archived *ret, struct mk_bytes in, struct mk_arena *a,
-                          struct mk_fault *reterr);
+[[nodiscard]] int board_archived_decode(struct board_archived *ret, struct mk_bytes in,
+                                        struct mk_arena *a, struct mk_fault *reterr);
 /** The whole result of a done task; empty if it has none. */
 struct mk_bytes board_archived_result(const struct board_archived *r);
 

@@ -763,7 +763,7 @@ bool board_result_is_gone(const struct board_entry *e);
  * lent from the arena. */
 struct mk_bytes board_excerpt(struct mk_bytes text, struct mk_arena *arena);
 /** Up to BOARD_LABEL_MAX ASCII letters, digits and "._-", so it is safe to show anywhere. */
-bool board_label_is_valid(struct mk_str label);
+MK_NODISCARD bool board_label_is_valid(struct mk_str label);
 /** Is a claim with that label this worker's? One without any belongs to all workers of its key. */
 bool board_label_matches(const struct board_opt_label *claim, struct mk_str worker);
 /** May this worker end that claim of its key? An empty label on either side also allows it, since

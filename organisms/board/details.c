@@ -49,8 +49,9 @@ struct mk_bytes board_text_of(const struct mk_surfaces *s, const struct mk_id *t
 {
     struct mk_bytes value, text = {0};
 
+    /* A malformed value counts as a missing one. */
     if (mk_map_get(s, BOARD_TEXTS, MK_ID_BYTES(task), &value) == 0)
-        mk_decode(&text, &board_long_text_type, value, NULL, NULL);
+        (void)mk_decode(&text, &board_long_text_type, value, NULL, NULL);
     return text;
 }
 

@@ -70,8 +70,9 @@ struct board_archive_tally board_archive_tally_of(const struct mk_surfaces *s,
     struct board_archive_tally tally = {0};
     struct mk_bytes value;
 
+    /* A malformed value counts as a missing one. */
     if (mk_map_get(s, BOARD_ARCHIVE_TALLIES, MK_ID_BYTES(author), &value) == 0)
-        mk_decode(&tally, &board_archive_tally_type, value, NULL, NULL);
+        (void)mk_decode(&tally, &board_archive_tally_type, value, NULL, NULL);
     return tally;
 }
 

@@ -38,7 +38,7 @@ struct board_name {
 };
 struct board_name board_name(const struct mk_id *id, unsigned bytes);
 /** Reads a short id, or a whole one; *ret is zero after *ret_bytes. False: it is neither. */
-bool board_name_parse(struct mk_id *ret, unsigned *ret_bytes, struct mk_str text);
+[[nodiscard]] bool board_name_parse(struct mk_id *ret, unsigned *ret_bytes, struct mk_str text);
 
 /** Where a task stands for one agent. What it has given back comes last, and of that what has
  * waited longest first. So it goes round those tasks, and does not spend all attempts of one. */

@@ -10,7 +10,8 @@
 #define BOARD_ENDED (BOARD_STAGE(Done) | BOARD_STAGE(Cancelled))
 
 /** Decodes an entry of any map; key and ret have that map's types. MK_ENOTFOUND. */
-int board_copy_read(const struct board_copy *c, void *ret, unsigned surface, const void *key);
+[[nodiscard]] int board_copy_read(const struct board_copy *c, void *ret, unsigned surface,
+                                  const void *key);
 /** The counts of an author, or with NULL of all. They are zero if there is no entry. */
 int board_copy_archive_tally(const struct board_copy *c, struct board_archive_tally *ret,
                              const struct mk_peer *author);
@@ -38,6 +39,6 @@ uint64_t board_archive_order(uint64_t segment, uint64_t position);
 /** A cursor "aS.P" names the first task of a page by its segment and position. */
 const char *board_archive_cursor(uint64_t order, struct mk_arena *a);
 bool board_is_archive_cursor(struct mk_str after);
-bool board_parse_archive_cursor(uint64_t *ret_order, struct mk_str after);
+[[nodiscard]] bool board_parse_archive_cursor(uint64_t *ret_order, struct mk_str after);
 
 #endif /* ORGANISMS_BOARD_LOOKUP_H */

@@ -9,6 +9,8 @@
 #include "board/listing.h"
 #include "span/page.h"
 
+#include <internal/checked.h>
+
 MK_STRUCT_DEFINE(board_touch, "BoardTouch", BOARD_TOUCH_TABLE)
 MK_STRUCT_DEFINE(board_origin, "BoardOrigin", BOARD_ORIGIN_TABLE)
 MK_STRUCT_DEFINE(board_kept, "BoardKept", BOARD_KEPT_TABLE)
@@ -466,7 +468,7 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     b->keeping = (struct board_keeping){0};
     if (in.failed || (board_has_history(b) &&
                       mk_decode(&b->keeping, &board_keeping_type,
-                                mk_read_bytes(&in, mk_read_varint(&in)), NULL, NULL) != 0))
+                                mk_read_stated(&in, mk_read_varint(&in)), NULL, NULL) != 0))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of board is damaged");
     rv = society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
     if (rv == 0)

@@ -5,6 +5,7 @@
  * member has a say in what a segment holds. */
 #include "board/state.h"
 
+#include <internal/checked.h>
 #include <internal/filestore.h>
 #include <mosaik/distrust.h>
 
@@ -66,7 +67,7 @@ void board_archive_load(struct board_archive *x, struct mk_reader *in)
 
     for (size_t i = 0; i < MK_COUNT(tables); i++)
         coa_table_load(tables[i], in);
-    if (mk_decode(&x->progress, &board_archiving_type, mk_read_bytes(in, mk_read_varint(in)), NULL,
+    if (mk_decode(&x->progress, &board_archiving_type, mk_read_stated(in, mk_read_varint(in)), NULL,
                   NULL) != 0)
         in->failed = true;
 }

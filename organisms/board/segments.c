@@ -1,6 +1,8 @@
 /* segments.c - the archive's types, and how its segments and its index are read (archive.h). */
 #include "board/archive.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 MK_OPTION_DEFINE(board_opt_long_text, board_long_text)
@@ -40,7 +42,7 @@ bool board_segment_next(struct mk_reader *rest, struct mk_bytes *ret)
 
     if (rest->n == 0 || rest->failed)
         return false;
-    record = mk_read_bytes(rest, mk_read_varint(rest));
+    record = mk_read_stated(rest, mk_read_varint(rest));
     if (!rest->failed)
         *ret = record;
     return !rest->failed;

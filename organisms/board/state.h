@@ -228,7 +228,7 @@ void board_stamp(const struct board_machine *b, struct board_task *task);
 bool board_is_holder(const struct board_machine *b, const struct mk_apply *a,
                      const struct board_entry *e);
 /** Refuses the command unless the sender may have so many more unfinished tasks. */
-int board_check_room(const struct board_machine *b, struct mk_apply *a, size_t more);
+[[nodiscard]] int board_check_room(const struct board_machine *b, struct mk_apply *a, size_t more);
 /** Ends a task's claim or submission. It is then open, or blocked. */
 void board_let_go(struct board_machine *b, struct board_entry *e);
 /** The same, but a kept task stays kept. */
@@ -238,7 +238,8 @@ void board_start_expiry(struct board_machine *b, const struct board_entry *e);
 /** Publishes the state in which a task has ended, and moves it into that table. It frees e. */
 void board_put_away(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                     struct coa_table *to);
-int board_check_duration(const struct board_machine *b, struct mk_apply *a, uint64_t ms);
+[[nodiscard]] int board_check_duration(const struct board_machine *b, struct mk_apply *a,
+                                       uint64_t ms);
 /** The effects of Claim and Take. Either may park the task instead, and so free e. */
 int board_claim_task(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                      uint64_t ms, struct board_opt_label worker);
@@ -385,7 +386,7 @@ uint64_t board_sweep_due(const struct board_machine *b);
 /* retain.c */
 void board_retained_caps(const struct board_machine *b, struct mk_caps *io);
 /** Refuses a new task while one of those caps is full. */
-int board_check_retained_room(const struct board_machine *b, struct mk_apply *a);
+[[nodiscard]] int board_check_retained_room(const struct board_machine *b, struct mk_apply *a);
 /** A society's board retains few commits of its maps, from revision 5 on. */
 void board_save_memory(const struct board_machine *b, struct mk_apply *a);
 /** The commands Retain and Forget, and the query Surplus. */
@@ -424,7 +425,7 @@ bool board_note_of(struct board_note *ret, const struct board_command *c);
 int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
                    const struct board_command *command);
 /** Refuses an Import that revisions 3 and 4 cannot decode, as their releases do. */
-int board_check_early_import(struct mk_apply *a, struct mk_bytes command);
+[[nodiscard]] int board_check_early_import(struct mk_apply *a, struct mk_bytes command);
 int board_import(struct board_machine *b, struct mk_apply *a, struct board_import_items items);
 
 /* revise.c */
@@ -435,9 +436,10 @@ int board_revise(struct board_machine *b, struct mk_apply *a, const struct board
 bool board_revision_reopens(const struct board_machine *b, const struct board_import_revision *x);
 
 /* edits.c; what has a reterr does not refuse the command, since an Import goes on after an error */
-int board_check_label(struct mk_str worker, struct mk_fault *reterr);
-int board_check_fields(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
-                       const struct board_edit *edit, bool imported, struct mk_fault *reterr);
+[[nodiscard]] int board_check_label(struct mk_str worker, struct mk_fault *reterr);
+[[nodiscard]] int board_check_fields(const struct board_machine *b, struct mk_apply *a,
+                                     const struct mk_id *task, const struct board_edit *edit,
+                                     bool imported, struct mk_fault *reterr);
 /** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);
@@ -521,8 +523,9 @@ bool board_after_has(struct board_after after, const struct mk_id *task);
 void board_links_replace(struct board_machine *b, const struct mk_id *task, struct board_after from,
                          struct board_after to);
 /** Do the edit's new blockers and parent exist, and close no cycle? The task may be a new one. */
-int board_links_check(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
-                      const struct board_edit *edit, bool imported, struct mk_fault *reterr);
+[[nodiscard]] int board_links_check(const struct board_machine *b, struct mk_apply *a,
+                                    const struct mk_id *task, const struct board_edit *edit,
+                                    bool imported, struct mk_fault *reterr);
 /** With these blockers and this parent, would the task be in a cycle of either kind of link? */
 bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
                              const struct mk_id *task, const struct board_fields *to);
@@ -538,8 +541,8 @@ bool board_timeline_has_nonce(const struct mk_apply *a, const struct board_detai
                               uint64_t nonce);
 enum board_need { BOARD_FOR_NOTES, BOARD_FOR_WORK };
 /** May one more command add to a task that has so many records? */
-int board_timeline_check_room(const struct board_machine *b, uint32_t records, enum board_need need,
-                              struct mk_fault *reterr);
+[[nodiscard]] int board_timeline_check_room(const struct board_machine *b, uint32_t records,
+                                            enum board_need need, struct mk_fault *reterr);
 /** Appends a record, after setting its seq, time and version. The caller has checked the room. */
 void board_timeline_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                         struct board_record record);

@@ -10,8 +10,9 @@ struct board_record board_timeline_get(const struct mk_surfaces *s, struct board
     struct board_record record = {0};
     struct mk_bytes value;
 
+    /* A malformed value counts as a missing one. */
     if (mk_map_get(s, BOARD_TIMELINE, mk_encode_in(arena, &board_note_key_type, &key), &value) == 0)
-        mk_decode(&record, &board_record_type, value, arena, NULL);
+        (void)mk_decode(&record, &board_record_type, value, arena, NULL);
     return record;
 }
 

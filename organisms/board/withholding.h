@@ -14,7 +14,7 @@
 #define BOARD_REPOSITORY "repo:"  /* followed by a name, and perhaps by "@" and 8 hex digits */
 
 /** Reads "YYYY-MM-DD" as the unix time at which that day begins in UTC. False: no such day. */
-bool board_parse_day(uint64_t *ret_ms, struct mk_str text);
+[[nodiscard]] bool board_parse_day(uint64_t *ret_ms, struct mk_str text);
 /** Is it `deferred`, or does it begin with `deferred:`? */
 bool board_tag_postpones(struct mk_str tag);
 /** Is one of the tags that a caller asks for such a tag, and among the task's? */

@@ -103,8 +103,9 @@ static void attest_send(struct bridge_seller *seller)
     struct bridge_attestor *x = &seller->attestor;
     struct compute_probe probe = {mk_buf_bytes(&x->quote)};
 
+    /* The module judges a malformed answer as a quote, and refuses it. */
     if (x->probed)
-        mk_decode(&probe, &compute_probe_type, mk_buf_bytes(&x->quote), NULL, NULL);
+        (void)mk_decode(&probe, &compute_probe_type, mk_buf_bytes(&x->quote), NULL, NULL);
     x->call.cb = attest_answered;
     compute_call_send(&x->call, &seller->client,
                       &(struct compute_command){

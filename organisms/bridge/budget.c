@@ -1,6 +1,7 @@
 /* budget.c - see budget.h. */
 #include "bridge/budget.h"
 
+#include <internal/assert.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -14,7 +15,8 @@ static uint64_t budget_first_of_month(uint64_t day)
     uint64_t of_month = 1;
 
     mk_date_text(day * COA_DAY_MS / COA_SECOND_MS, date);
-    mk_str_u64(&of_month, (struct mk_str){date + strlen("2026-01-"), 2}, BUDGET_MONTH_DAYS_MAX);
+    MK_MUST(mk_str_u64(&of_month, (struct mk_str){date + strlen("2026-01-"), 2},
+                       BUDGET_MONTH_DAYS_MAX));
     return day + 1 - of_month;
 }
 

@@ -183,9 +183,10 @@ static void fleet_read_logins(struct mk_work *w)
 {
     struct bridge_fleet *f = mk_container_of(w, struct bridge_fleet, reading);
 
+    /* An unreadable file stays empty, of which fleet_compare_logins() warns. */
     for (size_t i = 0; i < f->n_sites; i++)
-        mk_files_read(f->loop, &f->logins[i], f->sites[i].login_path, MK_FILES_SECRET,
-                      FLEET_FILE_MAX, NULL);
+        (void)mk_files_read(f->loop, &f->logins[i], f->sites[i].login_path, MK_FILES_SECRET,
+                            FLEET_FILE_MAX, NULL);
 }
 
 static void fleet_compare_logins(struct mk_work *w)

@@ -32,8 +32,8 @@ void bridge_fleet_done(struct bridge_fleet *f);
 /** Reads the logins again, off the loop. A site whose login has changed is open again. */
 void bridge_fleet_reload(struct bridge_fleet *f);
 /** Requesters rely on the content, so it must name the stall and kind of each site. MK_EINVALID. */
-int bridge_site_check(const struct bridge_site *site, const struct bridge_content *c,
-                      struct mk_fault *reterr);
+[[nodiscard]] int bridge_site_check(const struct bridge_site *site, const struct bridge_content *c,
+                                    struct mk_fault *reterr);
 /** The content's module in a coalition file, which may be NULL. Lent from file and a. MK_EINVALID.
  */
 int bridge_module_reference(struct mk_reference *ret, const struct bridge_content *c,

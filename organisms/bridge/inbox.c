@@ -55,7 +55,8 @@ static void inbox_order(struct bridge_job *j, const struct compute_letter *l,
     struct compute_opt_registers registers = {0};
     struct compute_workload w = {0};
 
-    compute_content_decode(&w, &registers, l->content, NULL);
+    /* A malformed workload has no image, which is refused below. */
+    (void)compute_content_decode(&w, &registers, l->content, NULL);
     if (registers.some)
         j->assignment = mk_encode_in(&j->arena, &compute_assignment_type, granted);
     o->from.v = stores;

@@ -104,7 +104,7 @@ MK_STRUCT_DECLARE(bridge_settings, BRIDGE_SETTINGS_TABLE)
 
 extern const struct bridge_settings bridge_settings_defaults;
 int bridge_settings_shorten(struct coa_tree *table, struct mk_fault *reterr);
-int bridge_settings_check(const void *settings, struct mk_fault *reterr);
+[[nodiscard]] int bridge_settings_check(const void *settings, struct mk_fault *reterr);
 /** The value of a key of `place`; empty if it has none. */
 struct mk_str bridge_account_place(const struct bridge_account *a, const char *key);
 /** Its `region`, or else its zone without the last part. */

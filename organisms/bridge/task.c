@@ -201,7 +201,8 @@ static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_ans
         if (b->parse != NULL)
             a->json = b->parse(a->head->body);
         else
-            sources_json_parse(&a->json, a->head->body);
+            /* The status still counts if the body is no JSON. */
+            (void)sources_json_parse(&a->json, a->head->body);
         a->code = b->code(t, a);
         t->message =
             t->signing_in ? bridge_json_at(a->json, "/error_description") : b->message(t, a);

@@ -8,7 +8,7 @@
 
 /** A node whose one child is the root element; given. NULL: the text is not well-formed, is nested
  * too deeply, or has a DTD, and so could declare entities. Control characters read as spaces. */
-json_t *bridge_xml_parse(struct mk_bytes text);
+[[nodiscard]] json_t *bridge_xml_parse(struct mk_bytes text);
 /** The first element at a path such as "instanceState/name", where "*" is any name, or NULL. */
 const json_t *bridge_xml_at(const json_t *node, const char *path);
 /** The i-th element directly inside, or NULL. */

@@ -8,8 +8,8 @@
 
 /** Are the settings' files those of the content, and are those the broker's model? MK_EINVALID
  * names the file that differs. */
-int broker_worker_check_model(const struct coa_start *s, const struct mk_id *model,
-                              struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int broker_worker_check_model(const struct coa_start *s, const struct mk_id *model,
+                                            struct mk_arena *arena, struct mk_fault *reterr);
 int broker_worker_driver_new(struct mk_driver **ret, const struct coa_start *s,
                              struct mk_fault *reterr);
 extern const struct mk_metric broker_worker_metrics[];

@@ -22,16 +22,17 @@ int broker_coupon_finalize(struct broker_coupon *ret, const struct mk_b16 *seed,
 /** The public key of a mint. */
 struct mk_b32 broker_mint_public(const struct mk_scalar *secret);
 /** Is each the encoding of a point other than the identity? */
-bool broker_points_valid(struct broker_points points);
+MK_NODISCARD bool broker_points_valid(struct broker_points points);
 /** Writes blinded.n points and their proof. nonce is random and used once. MK_EMALFORMED. */
 int broker_mint_evaluate(const struct mk_scalar *secret, struct mk_b32 *ret_evaluated,
                          struct mk_signature *ret_proof, struct broker_points blinded,
                          const struct mk_scalar *nonce);
 /** Were all points evaluated under this public key? */
-bool broker_mint_verify(const struct mk_b32 *key, struct broker_points blinded,
-                        const struct broker_mint *mint);
+MK_NODISCARD bool broker_mint_verify(const struct mk_b32 *key, struct broker_points blinded,
+                                     const struct broker_mint *mint);
 /** Did this mint make the coupon? */
-bool broker_coupon_valid(const struct mk_scalar *secret, const struct broker_coupon *coupon);
+MK_NODISCARD bool broker_coupon_valid(const struct mk_scalar *secret,
+                                      const struct broker_coupon *coupon);
 
 #ifdef __cplusplus
 }

@@ -18,7 +18,7 @@ struct broker_endpoint {
 };
 
 /** Judges a setting that begins with "openai:"; any other passes. MK_EMALFORMED. */
-int broker_endpoint_check(struct mk_str setting, struct mk_fault *reterr);
+[[nodiscard]] int broker_endpoint_check(struct mk_str setting, struct mk_fault *reterr);
 /** setting: "openai:MODEL@URL", where URL is the API's base. MK_EMALFORMED. */
 int broker_endpoint_init(struct broker_endpoint *e, struct mk_str setting, struct mk_fault *reterr);
 /** Reads the API key from a file that others cannot read. reterr never quotes it. */
@@ -35,8 +35,8 @@ bool broker_endpoint_adapt(struct broker_endpoint *e, const struct mk_http_messa
 bool broker_endpoint_is_transient(struct web_call *call, const struct mk_http_message *answer);
 /** Appends the completion without its reasoning, in room bytes at most. MK_EIO if there is none. It
  * says what to fix, and quotes no message, since servers repeat the prompt in their errors. */
-int broker_endpoint_read(struct mk_buf *out, const struct mk_http_message *answer, size_t room,
-                         struct mk_fault *reterr);
+[[nodiscard]] int broker_endpoint_read(struct mk_buf *out, const struct mk_http_message *answer,
+                                       size_t room, struct mk_fault *reterr);
 void broker_endpoint_done(struct broker_endpoint *e);
 
 #endif /* ORGANISMS_BROKER_ENDPOINT_H */

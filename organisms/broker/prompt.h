@@ -35,7 +35,7 @@ struct broker_channel {
 size_t broker_prompt_room(size_t payload, size_t workers);
 size_t broker_answer_room(size_t places);
 /** MK_EINVALID: the text is too long, is not UTF-8, or has a zero byte. reterr never quotes it. */
-int broker_text_check(struct mk_str text, size_t room, struct mk_fault *reterr);
+MK_NODISCARD int broker_text_check(struct mk_str text, size_t room, struct mk_fault *reterr);
 
 /** Appends an order's tx, and writes a channel for each worker. Errors as broker_text_check(). */
 int broker_prompt_seal(const struct broker_content *c, struct mk_buf *ret_tx,
@@ -44,12 +44,13 @@ int broker_prompt_seal(const struct broker_content *c, struct mk_buf *ret_tx,
                        struct mk_fault *reterr);
 /** ret is lent from tx and arena. MK_ENOTFOUND: the order is no prompt; MK_EMALFORMED: it is none
  * for this content. */
-int broker_prompt_decode(const struct broker_content *c, struct broker_prompt *ret,
-                         struct mk_bytes tx, struct mk_arena *arena);
+MK_NODISCARD int broker_prompt_decode(const struct broker_content *c, struct broker_prompt *ret,
+                                      struct mk_bytes tx, struct mk_arena *arena);
 /** Opens it with the X25519 secret of the worker at that place. ret_text must be empty; the
  * channel's `request` is left as it is. MK_ESIGNATURE. */
-int broker_prompt_open(const struct broker_prompt *p, struct mk_buf *ret_text,
-                       struct broker_channel *ret_channel, size_t worker, const uint8_t secret[32]);
+MK_NODISCARD int broker_prompt_open(const struct broker_prompt *p, struct mk_buf *ret_text,
+                                    struct broker_channel *ret_channel, size_t worker,
+                                    const uint8_t secret[32]);
 
 /** Fills in all of *io but `prompt`. The text has at most room bytes; `sealed` is lent from arena.
  */
@@ -58,12 +59,12 @@ void broker_answer_seal(const struct broker_channel *c, struct voice_said *io, s
 /** The secret of the key that is this text's digest. Wipe it. */
 struct mk_id broker_digest_seed(const struct broker_channel *c, struct mk_str text);
 /** Did whoever knows the text sign it as this worker's answer to this request? */
-bool broker_answer_verify(const struct voice_said *said, const struct mk_id *request,
-                          const struct mk_peer *worker);
+MK_NODISCARD bool broker_answer_verify(const struct voice_said *said, const struct mk_id *request,
+                                       const struct mk_peer *worker);
 /** ret_text must be empty. MK_ESIGNATURE: it answers another prompt, or its digest is not the
  * text's. */
-int broker_answer_open(const struct broker_channel *c, struct mk_buf *ret_text,
-                       const struct voice_said *said);
+MK_NODISCARD int broker_answer_open(const struct broker_channel *c, struct mk_buf *ret_text,
+                                    const struct voice_said *said);
 
 /** A buffer's bytes as a text; lent. */
 struct mk_str broker_text_of(const struct mk_buf *b);

@@ -3,6 +3,8 @@
 #include "chronicle/anchors.inc"
 #include "chronicle/threshold_anchors.inc"
 
+#include <internal/assert.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -64,8 +66,8 @@ void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers
 {
     const struct evm_abi args[] = {evm_abi_array(writers, n), evm_abi_uint(threshold)};
 
-    evm_unhex(out, threshold > 1 ? MK_STR(CHRONICLE_THRESHOLD_ANCHORS_BYTECODE)
-                                 : MK_STR(CHRONICLE_ANCHORS_BYTECODE));
+    MK_MUST(evm_unhex(out, threshold > 1 ? MK_STR(CHRONICLE_THRESHOLD_ANCHORS_BYTECODE)
+                                         : MK_STR(CHRONICLE_ANCHORS_BYTECODE)));
     evm_abi_encode(out, args, threshold > 1 ? 2 : 1);
 }
 

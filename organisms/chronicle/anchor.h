@@ -15,16 +15,16 @@
 /** Appends the line "MODULE SEQ DIGEST ROOT". */
 void chronicle_anchor_put(struct mk_buf *out, const struct coa_continuation *anchor);
 /** Appends the anchors of a file. MK_EMALFORMED with the name and the line. */
-int chronicle_anchors_parse(struct mk_buf *out, const char *name, struct mk_bytes file,
-                            struct mk_fault *reterr);
+[[nodiscard]] int chronicle_anchors_parse(struct mk_buf *out, const char *name,
+                                          struct mk_bytes file, struct mk_fault *reterr);
 
 struct chronicle_contract {
     uint64_t chain_id;
     struct evm_address address;
 };
 /** From a content's `anchor`. MK_EINVALID: it names no contract. */
-int chronicle_contract_parse(struct chronicle_contract *ret, struct mk_str anchor,
-                             struct mk_fault *reterr);
+[[nodiscard]] int chronicle_contract_parse(struct chronicle_contract *ret, struct mk_str anchor,
+                                           struct mk_fault *reterr);
 /** Append a transaction's data: the contract with its writers, or n anchors from the index-th on.
  * threshold is the number of writers that must send an anchor; 1 gives anchors.sol. */
 void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers, size_t n,
@@ -40,8 +40,9 @@ json_t *chronicle_contract_sent(const struct chronicle_contract *c, const struct
                                 const struct evm_address *writer);
 /** Appends all anchors of the log, from the node at rpc->name, and says how many writers must have
  * sent each. Blocks. */
-int chronicle_contract_read(struct mk_buf *out, uint64_t *ret_threshold,
-                            const struct chronicle_trust *t, const struct chronicle_source *rpc,
-                            struct mk_fault *reterr);
+[[nodiscard]] int chronicle_contract_read(struct mk_buf *out, uint64_t *ret_threshold,
+                                          const struct chronicle_trust *t,
+                                          const struct chronicle_source *rpc,
+                                          struct mk_fault *reterr);
 
 #endif /* CHRONICLE_ANCHOR_H */

@@ -2,6 +2,7 @@
  * written over it, because the archive is then the evidence. */
 #include "chronicle/log.h"
 
+#include <internal/checked.h>
 #include <mosaik/files.h>
 #include <string.h>
 
@@ -46,7 +47,7 @@ int chronicle_batch_write(struct mk_buf *batch, struct mk_env *loop, unsigned fl
         const char *path = (const char *)r.p;
 
         mk_read_bytes(&r, strlen(path) + 1);
-        rv = mk_files_write(loop, path, flags, mk_read_bytes(&r, mk_read_varint(&r)), reterr);
+        rv = mk_files_write(loop, path, flags, mk_read_stated(&r, mk_read_varint(&r)), reterr);
     }
     mk_buf_done(batch);
     return rv;

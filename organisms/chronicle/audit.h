@@ -79,8 +79,9 @@ struct chronicle_proven {
     struct mk_b32 root;
 };
 /** Checks such a proof offline. *ret is lent from a. MK_EMALFORMED, MK_ESIGNATURE. */
-int chronicle_proof_check(const struct chronicle_trust *t, struct chronicle_proven *ret,
-                          struct mk_bytes proof, struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_proof_check(const struct chronicle_trust *t,
+                                       struct chronicle_proven *ret, struct mk_bytes proof,
+                                       struct mk_arena *a, struct mk_fault *reterr);
 
 /* --- verification ----------------------------------------------------------------------------- */
 
@@ -117,9 +118,10 @@ struct chronicle_witness {
 };
 /** Checks a log by itself and against witnesses. It returns 0 whatever the verdict; *ret is lent
  * from a. MK_EINVALID, MK_EMALFORMED: a witness is itself invalid, so it convicts nobody. */
-int chronicle_verify(const struct chronicle_trust *t, const struct chronicle_source *s,
-                     struct chronicle_report *ret, const struct chronicle_witness *witnesses,
-                     size_t n_witnesses, struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_verify(const struct chronicle_trust *t, const struct chronicle_source *s,
+                                  struct chronicle_report *ret,
+                                  const struct chronicle_witness *witnesses, size_t n_witnesses,
+                                  struct mk_arena *a, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -29,7 +29,7 @@ extern "C" {
 
 /** Can it be part of a batch? MK_EINVALID: its kind is not Other, or has a typed payload, whose
  * readers open no envelopes; MK_ELIMIT. */
-int chronicle_item_check(const struct chronicle_item *item, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_item_check(const struct chronicle_item *item, struct mk_fault *reterr);
 /** How many of n checked items, from the first on, fit into one batch; at least 1 unless n is 0. */
 size_t chronicle_batch_fit(const struct chronicle_item *items, size_t n);
 
@@ -42,10 +42,10 @@ struct chronicle_command chronicle_batch_command(const struct chronicle_item *it
 /** Appends all items or none, and blocks until they are certified. Their seqs follow each other
  * from *ret_seq on. Fails as chronicle_item_check() and chronicle_append_wait(), and may be
  * repeated alike; also MK_EINVALID: n is 0; MK_ELIMIT: they do not fit into one batch. */
-int chronicle_append_batch_wait(struct mk_bond *b, uint64_t *ret_seq,
-                                const struct chronicle_item *items, size_t n,
-                                const struct mk_id *module, const struct mk_key *key,
-                                uint32_t timeout_ms, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_append_batch_wait(struct mk_bond *b, uint64_t *ret_seq,
+                                             const struct chronicle_item *items, size_t n,
+                                             const struct mk_id *module, const struct mk_key *key,
+                                             uint32_t timeout_ms, struct mk_fault *reterr);
 
 /** If *io is the envelope of an item that its author signed for this module, replaces its kind,
  * payload, author, nonce and signature by the item's, lent from the envelope's payload. The

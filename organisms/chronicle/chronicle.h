@@ -202,13 +202,14 @@ extern const struct mk_surface_spec chronicle_surfaces[1];
 const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind);
 
 /** A kind from its name, as below; lent from the text. MK_EMALFORMED, with the names; MK_ELIMIT. */
-int chronicle_kind_parse(struct chronicle_kind *ret, const char *text, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_kind_parse(struct chronicle_kind *ret, const char *text,
+                                      struct mk_fault *reterr);
 /** Fills in kind, coalition and payload from texts; lent from them and from a. kind is a name such
  * as "member-added", or "other:TAG". A typed payload is JSON; plain text as an advisory is about
  * the coalition itself. MK_EMALFORMED, with the fields that are wanted; MK_ELIMIT. */
-int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalition,
-                          const char *kind, struct mk_bytes payload, struct mk_arena *a,
-                          struct mk_fault *reterr);
+MK_NODISCARD int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalition,
+                                       const char *kind, struct mk_bytes payload,
+                                       struct mk_arena *a, struct mk_fault *reterr);
 /** Fills in the author and the signature. */
 void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
                           const struct mk_key *key);
@@ -220,14 +221,15 @@ struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d
                                                  struct mk_bytes size, const struct mk_id *module,
                                                  const struct mk_key *key);
 /** MK_EMALFORMED: the payload is not of the kind's type; MK_ESIGNATURE. */
-int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *module,
-                          struct mk_fault *reterr);
+MK_NODISCARD int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *module,
+                                       struct mk_fault *reterr);
 /** Blocks until the entry is certified. Fails as mk_execute_wait(). After an unknown outcome the
  * same draft may be sent again: if it is there already, the refusal names its seq. If the
  * bond has the author's key, it sends an AppendFresh where one is needed; each of the three steps
  * then has the timeout. */
-int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chronicle_draft *d,
-                          uint32_t timeout_ms, struct mk_fault *reterr);
+MK_NODISCARD int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq,
+                                       const struct chronicle_draft *d, uint32_t timeout_ms,
+                                       struct mk_fault *reterr);
 
 /** Whether an entry of the kinds 0 to 9 is by whom the file lets speak for the coalition, or for
  * the member that was rotated or retired. The machine does not ask this. */

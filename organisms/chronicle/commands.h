@@ -14,7 +14,7 @@ struct command_log {
 };
 int chronicle_tool_open(struct coa_tool *t, struct command_log *ret);
 /** Signs the draft with --key, appends it to the log of FILE, and prints its seq. */
-int chronicle_tool_append(struct coa_tool *t, struct chronicle_draft *d);
+[[nodiscard]] int chronicle_tool_append(struct coa_tool *t, struct chronicle_draft *d);
 
 int chronicle_command_advise(struct coa_tool *t);
 int chronicle_command_feed(struct coa_tool *t);

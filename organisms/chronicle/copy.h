@@ -13,15 +13,15 @@ struct chronicle_head {
     struct chronicle_manifest manifest;
 };
 /** Checks their form alone. Lent from a. MK_EMALFORMED, or the source's error. */
-int chronicle_head_read(const struct chronicle_source *s, struct chronicle_head *ret,
-                        struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int chronicle_head_read(const struct chronicle_source *s, struct chronicle_head *ret,
+                                      struct mk_arena *a, struct mk_fault *reterr);
 /** Replaces out with a tile. A partial tile that is gone is cut from the full one. */
-int chronicle_tile_read(const struct chronicle_source *s, struct mk_buf *out, struct tlog_tile tile,
-                        struct mk_fault *reterr);
+[[nodiscard]] int chronicle_tile_read(const struct chronicle_source *s, struct mk_buf *out,
+                                      struct tlog_tile tile, struct mk_fault *reterr);
 
 /** The inclusion proof of a leaf, from the few tiles that it needs. */
-int chronicle_path_read(const struct chronicle_source *s, struct tlog_path *ret, uint64_t index,
-                        uint64_t size, struct mk_fault *reterr);
+[[nodiscard]] int chronicle_path_read(const struct chronicle_source *s, struct tlog_path *ret,
+                                      uint64_t index, uint64_t size, struct mk_fault *reterr);
 
 struct chronicle_copy {
     const struct chronicle_source *source;
@@ -34,13 +34,14 @@ struct chronicle_copy {
 /** Reads a segment and checks it by itself. t NULL: the manifest is believed, for an earlier
  * segment that its successor pins. 0 even with findings. It must stay in place; end it with
  * _done in any case. */
-int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust *t,
-                        const struct chronicle_source *s, struct mk_arena *a,
-                        struct mk_fault *reterr);
+[[nodiscard]] int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust *t,
+                                      const struct chronicle_source *s, struct mk_arena *a,
+                                      struct mk_fault *reterr);
 /** The same, but a finding is the error MK_ESIGNATURE. */
-int chronicle_copy_load_sound(struct chronicle_copy *ret, const struct chronicle_trust *t,
-                              const struct chronicle_source *s, struct mk_arena *a,
-                              struct mk_fault *reterr);
+[[nodiscard]] int chronicle_copy_load_sound(struct chronicle_copy *ret,
+                                            const struct chronicle_trust *t,
+                                            const struct chronicle_source *s, struct mk_arena *a,
+                                            struct mk_fault *reterr);
 /** Fails if any entry that was used since could not be read from the source again. */
 int chronicle_copy_status(const struct chronicle_copy *c, struct mk_fault *reterr);
 void chronicle_copy_done(struct chronicle_copy *c);

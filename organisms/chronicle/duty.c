@@ -237,9 +237,10 @@ static void duty_archive_cancel(struct chronicle_duty *d)
 
     mk_work_cancel(&a->work);
     mk_buf_done(&a->archive.batch);
+    /* The member is closing; its next start writes what the archive lacks. */
     if (a->archive.loop != NULL && duty_archive_due(d) &&
         chronicle_archive_open(&a->archive, NULL) == 0 && duty_archive_plan(a) == 0)
-        chronicle_archive_write(&a->archive, NULL);
+        (void)chronicle_archive_write(&a->archive, NULL);
 }
 
 struct chronicle_duty *chronicle_archiving_new(const char *folder, unsigned flags)

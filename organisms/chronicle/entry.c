@@ -148,7 +148,8 @@ uint64_t chronicle_size_parse(struct mk_bytes answer)
 {
     uint64_t size = 0;
 
-    tlog_number_parse(&size, mk_bytes_str(answer));
+    /* Any other answer counts as an empty log. */
+    (void)tlog_number_parse(&size, mk_bytes_str(answer));
     return size;
 }
 

@@ -31,7 +31,7 @@ void chronicle_history_close(struct chronicle_history *h, struct chronicle_log *
 
 /** Does the loop's directory hold, undamaged, all that a Chronicle's machine has dropped? Blocks.
  * MK_ENOTFOUND, MK_ECORRUPT or MK_EIO, with the first entry that it lacks. */
-int chronicle_history_check(struct mk_machine *machine, struct mk_env *loop,
-                            struct mk_fault *reterr);
+[[nodiscard]] int chronicle_history_check(struct mk_machine *machine, struct mk_env *loop,
+                                          struct mk_fault *reterr);
 
 #endif /* CHRONICLE_HISTORY_H */

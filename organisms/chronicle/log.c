@@ -4,6 +4,8 @@
  * so a bundle that was dropped can be read back from anywhere and is checked when it comes. */
 #include "chronicle/log.h"
 
+#include <internal/assert.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -296,7 +298,7 @@ struct chronicle_entry chronicle_log_entry(const struct chronicle_log *l, uint64
 {
     struct chronicle_entry e = {0};
 
-    mk_decode(&e, &chronicle_entry_type, chronicle_log_bytes(l, index), NULL, NULL);
+    MK_MUST(mk_decode(&e, &chronicle_entry_type, chronicle_log_bytes(l, index), NULL, NULL));
     return e;
 }
 

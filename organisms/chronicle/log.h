@@ -46,12 +46,12 @@ struct chronicle_log chronicle_log_new(const struct mk_id *module,
 /** Frees the entries; the log is empty again. */
 void chronicle_log_done(struct chronicle_log *l);
 /** Appends pc(entry), which only has to decode. MK_EMALFORMED. */
-int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry);
+[[nodiscard]] int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry);
 /** Appends the entries of bundles up to the first that does not decode. MK_EMALFORMED. */
-int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles);
+[[nodiscard]] int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles);
 /** The same for all that a source has left; also fails as its `read`. */
-int chronicle_log_append_from(struct chronicle_log *l, struct mk_source *in,
-                              struct mk_fault *reterr);
+[[nodiscard]] int chronicle_log_append_from(struct chronicle_log *l, struct mk_source *in,
+                                            struct mk_fault *reterr);
 
 /** Could the oldest bundle in memory go, and `keep` bytes and the last entry stay? Then drop it. */
 bool chronicle_log_can_drop(const struct chronicle_log *l, uint64_t keep);
@@ -62,7 +62,8 @@ bool chronicle_log_is_bundle(const struct chronicle_log *l, uint64_t number, str
 /** Reads the bundle of an index back if it was dropped. Fails as the pager does, or MK_ECORRUPT.
  * The functions below do the same by themselves. Where they cannot, they give zeros or no bytes,
  * and the pager's status says so. */
-int chronicle_log_load(const struct chronicle_log *l, uint64_t index, struct mk_fault *reterr);
+[[nodiscard]] int chronicle_log_load(const struct chronicle_log *l, uint64_t index,
+                                     struct mk_fault *reterr);
 
 /** An entry; lent until the log changes, or CHRONICLE_CACHED other bundles were used. */
 struct mk_bytes chronicle_log_bytes(const struct chronicle_log *l, uint64_t index);
@@ -127,9 +128,10 @@ void chronicle_checkpoint_put(struct mk_buf *out, const struct chronicle_log *l,
 struct chronicle_committee; /* audit.h */
 /** 0 if the changes lead on from `first`, and a majority of a roster cosigned the note while it was
  * in office. MK_ESIGNATURE otherwise; MK_EINVALID: `first` has no peers. */
-int chronicle_checkpoint_check(struct mk_str note, const struct mk_roster *first,
-                               const struct chronicle_committee *known,
-                               struct mk_proof_chain changes, struct mk_fault *reterr);
+[[nodiscard]] int chronicle_checkpoint_check(struct mk_str note, const struct mk_roster *first,
+                                             const struct chronicle_committee *known,
+                                             struct mk_proof_chain changes,
+                                             struct mk_fault *reterr);
 /** The roster after n changes. */
 const struct mk_roster *chronicle_roster_after(const struct mk_roster *first,
                                                struct mk_proof_chain changes, size_t n);
@@ -140,8 +142,8 @@ const struct mk_roster *chronicle_roster_after(const struct mk_roster *first,
  * frees the batch, and fails as mk_files_write(). */
 void chronicle_batch_add(struct mk_buf *batch, const char *folder, const char *path,
                          struct mk_bytes content);
-int chronicle_batch_write(struct mk_buf *batch, struct mk_env *loop, unsigned flags,
-                          struct mk_fault *reterr);
+[[nodiscard]] int chronicle_batch_write(struct mk_buf *batch, struct mk_env *loop, unsigned flags,
+                                        struct mk_fault *reterr);
 
 /** A folder that is brought up to date in batches: _plan copies files out of the log, and _write,
  * which any thread may call, puts them on the disk. The checkpoint is written last. */
@@ -164,6 +166,6 @@ int chronicle_archive_plan(struct chronicle_archive *a, const struct chronicle_l
                            uint64_t size, struct mk_bytes checkpoint, struct mk_bytes manifest,
                            struct mk_fault *reterr);
 /** Writes the batch and frees it. */
-int chronicle_archive_write(struct chronicle_archive *a, struct mk_fault *reterr);
+[[nodiscard]] int chronicle_archive_write(struct chronicle_archive *a, struct mk_fault *reterr);
 
 #endif /* CHRONICLE_LOG_H */

@@ -10,6 +10,8 @@
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <internal/checked.h>
+#include <internal/assert.h>
 #include <mosaik/collection.h>
 #include <mosaik/distrust.h>
 #include <mosaik/roster.h>
@@ -248,7 +250,7 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
 
     if (rv != 0)
         return rv;
-    chronicle_log_append(&m->log, bytes);
+    MK_MUST(chronicle_log_append(&m->log, bytes));
     if (m->machine.revision > 0)
         chronicle_window_appended(m);
     mk_stream_append(a, MACHINE_ENTRIES, bytes);
@@ -357,7 +359,7 @@ static int machine_append_batch(struct chronicle_machine *m, struct mk_apply *a,
     if (mk_collection_apply(a, MACHINE_ENTRIES, &op, &written, &fault) != 0)
         return mk_refuse(a, "%.150s", fault.text);
     for (size_t i = 0; i < b->items.n; i++) {
-        chronicle_log_append(&m->log, entries[i]);
+        MK_MUST(chronicle_log_append(&m->log, entries[i]));
         chronicle_window_appended(m);
     }
     machine_open_round(m);
@@ -495,7 +497,7 @@ static struct chronicle_round machine_read_round(struct mk_reader *in)
 
     r.size = mk_read_varint(in);
     for (uint64_t n = mk_read_varint(in); r.n < n && !in->failed;) {
-        struct mk_bytes bytes = mk_read_bytes(in, mk_read_varint(in));
+        struct mk_bytes bytes = mk_read_stated(in, mk_read_varint(in));
 
         in->failed |= r.n == MK_ROSTER_MAX ||
                       mk_decode(&r.v[r.n++], &chronicle_cosignature_type, bytes, NULL, NULL) != 0;
@@ -544,7 +546,7 @@ static int machine_parse_head(void *machine, struct mk_reader *in, struct mk_fau
     m->time_ms = mk_read_varint(in);
     m->published = machine_read_round(in);
     m->pending = machine_read_round(in);
-    if (machine_load_manifest(m, mk_read_bytes(in, mk_read_varint(in))) != 0)
+    if (machine_load_manifest(m, mk_read_stated(in, mk_read_varint(in))) != 0)
         return MK_EMALFORMED;
     if (m->machine.revision > 0)
         chronicle_window_read(m, in);

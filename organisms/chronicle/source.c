@@ -3,6 +3,7 @@
 #include "chronicle/copy.h"
 #include "web/retry.h"
 
+#include <internal/cleanup.h>
 #include <internal/pause.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
@@ -74,12 +75,15 @@ static int source_query(const struct chronicle_source *s, struct mk_buf *out, co
 static int source_await_checkpoint(const struct chronicle_source *s, struct mk_buf *out,
                                    struct mk_fault *reterr)
 {
-    int rv = source_query(s, out, "size", reterr);
-    uint64_t size = 0, deadline = mk_now(s->loop) + s->timeout_ms * MK_MS;
+    uint64_t size, deadline;
     struct tlog_checkpoint c;
 
-    tlog_number_parse(&size, mk_buf_str(out));
-    while (rv == 0 && (rv = source_query(s, out, "checkpoint", reterr)) == 0) {
+    MK_TRY(source_query(s, out, "size", reterr));
+    if (tlog_number_parse(&size, mk_buf_str(out)) != 0)
+        return mk_fault(reterr, MK_EPROTOCOL, "a member gave the log's size as no number");
+    deadline = mk_now(s->loop) + s->timeout_ms * MK_MS;
+    for (;;) {
+        MK_TRY(source_query(s, out, "checkpoint", reterr));
         if (tlog_checkpoint_parse(&c, mk_buf_str(out), NULL) == 0 && c.size >= size)
             return 0;
         if (mk_now(s->loop) >= deadline)
@@ -87,7 +91,6 @@ static int source_await_checkpoint(const struct chronicle_source *s, struct mk_b
                             "no majority has cosigned the newest entries; see `coalition status`");
         mk_loop_pause(s->loop, SOURCE_POLL_MS);
     }
-    return rv;
 }
 
 /** A member refuses while it is still fetching a tile. */

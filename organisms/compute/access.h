@@ -62,22 +62,24 @@ int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, co
 int compute_letter_seal_afresh(struct mk_buf *out, const struct compute_letter *l,
                                const struct mk_id *to, struct mk_env *e);
 /** These open an item with an X25519 secret and check no signature. Lent from a. MK_EMALFORMED. */
-int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const uint8_t secret[32],
-                        struct mk_arena *a);
-int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
-                         const uint8_t secret[32], struct mk_arena *a);
+MK_NODISCARD int compute_letter_open(struct compute_letter *ret, struct mk_bytes item,
+                                     const uint8_t secret[32], struct mk_arena *a);
+MK_NODISCARD int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
+                                      const uint8_t secret[32], struct mk_arena *a);
 /** compute_letter_open() for who tries many items, and knows the secret's public key. */
-int compute_letter_open_with(struct compute_letter *ret, struct mk_bytes item,
-                             const uint8_t secret[32], const uint8_t to[32], struct mk_arena *a);
+MK_NODISCARD int compute_letter_open_with(struct compute_letter *ret, struct mk_bytes item,
+                                          const uint8_t secret[32], const uint8_t to[32],
+                                          struct mk_arena *a);
 /** The requester signed both request and letter, and the grant matches them. MK_EREFUSED. */
-int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,
-                         const struct compute_request *r, const struct mk_id *module_id,
-                         uint32_t unit_ms, struct mk_fault *reterr);
+MK_NODISCARD int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,
+                                      const struct compute_request *r,
+                                      const struct mk_id *module_id, uint32_t unit_ms,
+                                      struct mk_fault *reterr);
 /** That operator signed it for that grant, and its host and user are safe to hand to ssh.
  * MK_EREFUSED. */
-int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *grant,
-                          const struct mk_peer *operator_, const struct mk_id *module_id,
-                          struct mk_fault *reterr);
+MK_NODISCARD int compute_receipt_check(const struct compute_receipt *r, const struct mk_id *grant,
+                                       const struct mk_peer *operator_,
+                                       const struct mk_id *module_id, struct mk_fault *reterr);
 
 /** A login that runs this command with a nonce in hex gets the machine's TDX quote in base64. */
 #define COMPUTE_QUOTE_COMMAND "coalition-quote "

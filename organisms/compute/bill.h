@@ -32,8 +32,8 @@ struct compute_bill {
 };
 
 /** May the grant start? As compute_payee_verdict(). */
-int compute_bill_verify(const struct compute_rail *r, const struct compute_bill *b,
-                        const struct compute_payment *paid, struct mk_fault *reterr);
+[[nodiscard]] int compute_bill_verify(const struct compute_rail *r, const struct compute_bill *b,
+                                      const struct compute_payment *paid, struct mk_fault *reterr);
 /** For a closed grant. */
 enum compute_bill_stage compute_bill_stage_of(const struct compute_rail *r,
                                               const struct compute_bill *b,

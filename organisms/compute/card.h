@@ -68,8 +68,9 @@ void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,
  *
  * MK_ESTALE: refreshed_at is not above *stored_at, or is after now. MK_EREFUSED: another rule.
  * reterr names the rule in at most MK_RULE_MAX bytes. */
-int compute_card_check(const struct compute_card *card, const struct mk_id *module_id,
-                       const uint64_t *stored_at, uint64_t now, struct mk_fault *reterr);
+MK_NODISCARD int compute_card_check(const struct compute_card *card, const struct mk_id *module_id,
+                                    const uint64_t *stored_at, uint64_t now,
+                                    struct mk_fault *reterr);
 /** The report_data that the card's quote must show. Its nonce is the card's `reply`, so the quote
  * also vouches for the key that letters are sealed to. */
 void compute_card_report_data(uint8_t ret[64], const struct compute_card *card,

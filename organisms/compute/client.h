@@ -35,8 +35,9 @@ struct compute_client {
 MK_STRUCT_DECLARE(compute_ask, COMPUTE_ASK_TABLE)
 /** Fills in the first three and `registers` from the bytes of a workload file; lent from a.
  * MK_EMALFORMED. */
-int compute_workload_read(struct compute_ask *io, const char *path, struct mk_bytes bytes,
-                          struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int compute_workload_read(struct compute_ask *io, const char *path,
+                                       struct mk_bytes bytes, struct mk_arena *a,
+                                       struct mk_fault *reterr);
 
 #define COMPUTE_RENTAL_TABLE(F, S) \
     F(S, compute_grant, grant)     \
@@ -108,8 +109,8 @@ bool compute_time_is_sure(const struct compute_client *c, const struct compute_r
 struct mk_map;
 /** Decodes a followed map's value, of a type without lists; lent as by mk_map_read(). False: the
  * map does not have it, or not yet. */
-bool compute_map_read(const struct mk_map *m, void *ret, const struct mk_type *type,
-                      const struct mk_id *id);
+MK_NODISCARD bool compute_map_read(const struct mk_map *m, void *ret, const struct mk_type *type,
+                                   const struct mk_id *id);
 /** Signs a command of any kind that has a signature, and fills in the fields that name the signer.
  */
 void compute_command_sign(struct compute_command *io, const struct mk_id *module_id,

@@ -334,9 +334,9 @@ extern const struct coa_form compute_content_form;
 void compute_content_encode(struct mk_buf *out, const struct compute_workload *w,
                             const struct compute_opt_registers *r);
 /** Reads that back; lent from content. MK_EMALFORMED. */
-int compute_content_decode(struct compute_workload *ret,
-                           struct compute_opt_registers *ret_registers, struct mk_bytes content,
-                           struct mk_fault *reterr);
+MK_NODISCARD int compute_content_decode(struct compute_workload *ret,
+                                        struct compute_opt_registers *ret_registers,
+                                        struct mk_bytes content, struct mk_fault *reterr);
 /** All that a workload pins; none without `mrtd`. */
 struct mk_opt_measurements compute_pins(const struct compute_workload *w,
                                         const struct compute_opt_registers *r);
@@ -354,11 +354,12 @@ bool compute_can_run(const struct compute_verified *v, const struct compute_work
  * return 0 or MK_EREFUSED with the rule. */
 
 /** The requester signed this request, and the grant gives just what it asks for. */
-int compute_grant_check(const struct compute_grant *g, const struct compute_submit *s,
-                        const struct mk_id *module_id, uint32_t unit_ms, struct mk_fault *reterr);
+MK_NODISCARD int compute_grant_check(const struct compute_grant *g, const struct compute_submit *s,
+                                     const struct mk_id *module_id, uint32_t unit_ms,
+                                     struct mk_fault *reterr);
 /** The log names that operator, who signed it. */
-int compute_log_check(const struct compute_log *log, const struct mk_peer *operator_,
-                      const struct mk_id *module_id, struct mk_fault *reterr);
+MK_NODISCARD int compute_log_check(const struct compute_log *log, const struct mk_peer *operator_,
+                                   const struct mk_id *module_id, struct mk_fault *reterr);
 
 /** The machine of a content (copied); its group frees it. */
 struct mk_machine *compute_machine_new(const struct coa_compute_content *content);

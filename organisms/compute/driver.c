@@ -134,8 +134,9 @@ static bool driver_score_outdated(const struct driver *d, const struct compute_a
     if (p->registration == 0 || !compute_fresh(d->state, p) ||
         mk_map_time_ms(d->scores) < p->proven_ms)
         return false;
+    /* A malformed score counts as a missing one. */
     if (mk_map_read(d->scores, MK_ID_BYTES(&p->key), &stored) == 0)
-        mk_decode(&score, &mk_score_type, stored, NULL, NULL);
+        (void)mk_decode(&score, &mk_score_type, stored, NULL, NULL);
     return p->proven_ms == 0 || score.score_bps != p->score.score_bps ||
            score.valid_until_ms != p->score.valid_until_ms;
 }

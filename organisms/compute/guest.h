@@ -37,8 +37,10 @@ MK_STRUCT_DECLARE(compute_assignment, COMPUTE_ASSIGNMENT_TABLE)
 /** The requester signed the request, the grant matches it, and its content pins just what this
  * guest measures. Gives the workload, lent from x. MK_EREFUSED, which names a register that
  * differs. */
-int compute_assignment_check(struct compute_workload *ret, const struct compute_assignment *x,
-                             const struct mk_measurements *own, struct mk_fault *reterr);
+MK_NODISCARD int compute_assignment_check(struct compute_workload *ret,
+                                          const struct compute_assignment *x,
+                                          const struct mk_measurements *own,
+                                          struct mk_fault *reterr);
 
 /* --- what it prints, as a line of JSON -------------------------------------------------------- */
 
@@ -69,11 +71,12 @@ MK_STRUCT_DECLARE(compute_guest_receipt, COMPUTE_GUEST_RECEIPT_TABLE)
 int compute_guest_receipt_issue(struct mk_buf *out, const struct compute_issuer *by,
                                 const struct mk_id *grant, const struct compute_guest *guest,
                                 const struct mk_b32 *reply);
-int compute_guest_receipt_open(struct compute_guest_receipt *ret, struct mk_bytes item,
-                               const uint8_t secret[32], struct mk_arena *a);
-int compute_guest_receipt_check(const struct compute_guest_receipt *r, const struct mk_id *grant,
-                                const struct mk_peer *operator_, const struct mk_id *module_id,
-                                const struct mk_measurements *pins, struct mk_fault *reterr);
+MK_NODISCARD int compute_guest_receipt_open(struct compute_guest_receipt *ret, struct mk_bytes item,
+                                            const uint8_t secret[32], struct mk_arena *a);
+MK_NODISCARD int
+compute_guest_receipt_check(const struct compute_guest_receipt *r, const struct mk_id *grant,
+                            const struct mk_peer *operator_, const struct mk_id *module_id,
+                            const struct mk_measurements *pins, struct mk_fault *reterr);
 
 /** What a guest's quote vouches for: compute_machine_binding(), and the only key that certifies
  * its logins. */

@@ -3,6 +3,7 @@
 #include "compute/transfer.h"
 #include "toml_out.h"
 
+#include <internal/assert.h>
 #include <coalition/amount.h>
 #include <mosaik/text.h>
 
@@ -317,7 +318,7 @@ static int paying_deploy(struct coa_tool *t, struct evm_txmgr *m, const struct e
         return coa_tool_misuse(t, "--token: %s", fault.text);
     if (status != 0)
         return status;
-    evm_unhex(&code, MK_STR(COMPUTE_RAIL_BYTECODE));
+    MK_MUST(evm_unhex(&code, MK_STR(COMPUTE_RAIL_BYTECODE)));
     evm_abi_encode(&code, (struct evm_abi[]){evm_abi_address(&token), evm_abi_uint(units)}, 2);
     request.tx.data = mk_arena_keep_bytes(&t->arena, &code);
     return coa_tool_fail(t, evm_txmgr_wait(t->loop, m, &request, &fault), &fault);

@@ -164,7 +164,8 @@ static int purchase_close(struct purchase *x, int rv)
         return rv;
     if (!x->once && (rv == 0 || x->over)) {
         mk_files_remove(p->loop, x->path, 0);
-        mk_files_sync_name(x->path);
+        /* A record that returns after a power cut only resumes a purchase that is over. */
+        (void)mk_files_sync_name(x->path);
     }
     compute_lock_release(x->lock, x->lock_path);
     return rv;

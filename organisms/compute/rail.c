@@ -3,6 +3,7 @@
 #include "evm/fees.h"
 #include "compute/access.h"
 
+#include <internal/assert.h>
 #include <mosaik/url.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -86,7 +87,7 @@ int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *pa
                                      .account_file = mk_files_beside(a, path, f.account),
                                      .claim_fee_gwei = rail_claim_fee_gwei(&f),
                                      .coin_price = f.coin_price};
-        evm_address_parse(&ret->contract, f.contract, NULL);
+        MK_MUST(evm_address_parse(&ret->contract, f.contract, NULL));
         rv = evm_account_load(e, &ret->account, ret->account_file, reterr);
     }
     mk_buf_done(&text);

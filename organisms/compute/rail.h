@@ -29,8 +29,8 @@ struct compute_rail {
     uint64_t coin_price;     /* in micro-dollars; 0: not stated */
 };
 /** Reads the file and its account; texts are lent from a. MK_EINVALID, MK_EMALFORMED. */
-int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *path,
-                      struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *path,
+                                    struct mk_arena *a, struct mk_fault *reterr);
 
 /** The rail's name in a request's limits; lent from a. */
 struct mk_str compute_rail_name(const struct compute_rail *r, struct mk_arena *a);
@@ -52,7 +52,7 @@ struct compute_payment {
 /** The id of the account's payment of that number. */
 struct mk_id compute_payment_id(const struct compute_rail *r, uint64_t number);
 /** Decodes what `payments` returned. MK_EMALFORMED. */
-int compute_payment_decode(struct compute_payment *ret, struct mk_bytes data);
+[[nodiscard]] int compute_payment_decode(struct compute_payment *ret, struct mk_bytes data);
 
 /** A function of the contract with its arguments, which are borrowed. */
 struct compute_rail_call {

@@ -8,6 +8,7 @@
 #include "trouble.h"
 #include "zipnet/zipnet.h"
 
+#include <internal/checked.h>
 #include <internal/duties.h>
 #include <mosaik/feed.h>
 
@@ -42,7 +43,7 @@ bool compute_shuffled_read(struct compute_submit_limits *ret, struct mk_bytes me
 {
     struct mk_reader in = {message.p, message.n};
     const struct mk_bytes to = mk_read_bytes(&in, sizeof *module_id);
-    const struct mk_bytes request = mk_read_bytes(&in, mk_read_varint(&in));
+    const struct mk_bytes request = mk_read_stated(&in, mk_read_varint(&in));
 
     return !in.failed && mk_bytes_eq(to, MK_ID_BYTES(module_id)) &&
            mk_decode(ret, &compute_submit_limits_type, request, a, NULL) == 0 &&

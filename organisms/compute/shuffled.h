@@ -15,8 +15,8 @@ void compute_shuffled_put(struct mk_buf *out, const struct compute_submit_limits
                           const struct mk_id *module_id);
 /** False: the message is no request that its requester signed for this module. Lent from message
  * and a. */
-bool compute_shuffled_read(struct compute_submit_limits *ret, struct mk_bytes message,
-                           const struct mk_id *module_id, struct mk_arena *a);
+[[nodiscard]] bool compute_shuffled_read(struct compute_submit_limits *ret, struct mk_bytes message,
+                                         const struct mk_id *module_id, struct mk_arena *a);
 
 struct compute;
 struct compute_relay;

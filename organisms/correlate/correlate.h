@@ -80,7 +80,7 @@ mk_i128_d correlate_bps(mk_i128_d difference, mk_i128_d median);
 void correlate_join(struct correlate_joined *io, struct correlate_row *rows, size_t n);
 
 /** The rules of a struct correlate: MK_EMALFORMED with the one that it breaks. */
-int correlate_check(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int correlate_check(const void *content, struct mk_fault *reterr);
 /** The machine for a content, which is copied; its driver is span_driver_new(). MK_EMALFORMED. */
 int correlate_machine_new(struct mk_machine **ret, const struct correlate *content,
                           struct mk_fault *reterr);

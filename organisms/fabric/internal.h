@@ -43,7 +43,7 @@ int fabric_refuse(struct fabric_machine *f, struct mk_apply *a, enum fabric_reas
 int fabric_accept(struct fabric_machine *f, struct mk_apply *a, struct span_attested *card);
 
 /* credentials.c */
-int fabric_credentials_check(const struct fabric *content, struct mk_fault *reterr);
+[[nodiscard]] int fabric_credentials_check(const struct fabric *content, struct mk_fault *reterr);
 int fabric_token_apply(struct fabric_machine *f, struct mk_apply *a, struct mk_bytes jwt);
 int fabric_answer_apply(struct fabric_machine *f, struct mk_apply *a,
                         const struct fabric_answer *x);

@@ -3,6 +3,8 @@
 
 #include "sources/source.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 #define SIDE_LEVELS_MAX 200000u
@@ -49,7 +51,7 @@ static const char *book_number(mk_i128_d *ret, mk_u128_d *ret_written, const jso
 {
     struct sources_decimal written = {0};
 
-    sources_decimal_parse(&written, web_str(j));
+    (void)sources_decimal_parse(&written, web_str(j)); /* the next call reports the same error */
     *ret_written = written.digits;
     return sources_decimal_exact(ret, web_str(j), scale);
 }
@@ -166,7 +168,7 @@ const char *feed_book_snapshot(struct feed_book *b, struct mk_bytes body)
         rule = malformed;
     while (rule == NULL && waiting.n > 0) {
         sources_message_parse(&m, sources_venue_Binance,
-                              mk_read_bytes(&waiting, mk_read_varint(&waiting)));
+                              mk_read_stated(&waiting, mk_read_varint(&waiting)));
         rule = book_binance_difference(b, &m);
         json_decref(m.root);
     }

@@ -39,6 +39,6 @@ void feed_chain_start(struct feed_chain *c, struct mk_arena *a);
 /** Safe on a zeroed one. */
 void feed_chain_stop(struct feed_chain *c);
 /** Reads an item of eth_getLogs; lent from a. False: it is malformed. */
-bool feed_log_read(struct feed_log *ret, const json_t *j, struct mk_arena *a);
+[[nodiscard]] bool feed_log_read(struct feed_log *ret, const json_t *j, struct mk_arena *a);
 
 #endif /* ORGANISMS_FEED_CHAIN_H */

@@ -12,7 +12,7 @@ extern const struct mk_metric feed_metrics[];
 
 int feed_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
 int feed_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
-int feed_read(struct coa_tool *t);
+[[nodiscard]] int feed_read(struct coa_tool *t);
 int feed_audit(struct coa_tool *t);
 
 /** A folder of bodies, each named by the hex of its hash. */
@@ -22,12 +22,13 @@ struct feed_archive {
     uint64_t bytes, pruned_ms;
 };
 /** Reads the setting "DIR, 7d, 10GiB", whose limits are optional. MK_EMALFORMED. */
-int feed_archive_parse(struct feed_archive *ret, struct mk_str setting, struct mk_arena *a,
-                       struct mk_fault *reterr);
+[[nodiscard]] int feed_archive_parse(struct feed_archive *ret, struct mk_str setting,
+                                     struct mk_arena *a, struct mk_fault *reterr);
 /** Stores a body durably, and removes the oldest ones that exceed the limits. It blocks. */
 int feed_archive_put(struct feed_archive *archive, struct mk_env *e, struct mk_bytes body,
                      struct mk_fault *reterr);
 /** 0 if the folder holds the body; MK_ENOTFOUND; MK_ECORRUPT if its file holds something else. */
-int feed_archive_verify(struct mk_env *e, const char *folder, const struct mk_id *evidence);
+[[nodiscard]] int feed_archive_verify(struct mk_env *e, const char *folder,
+                                      const struct mk_id *evidence);
 
 #endif /* ORGANISMS_FEED_INTERNAL_H */

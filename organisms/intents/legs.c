@@ -51,7 +51,7 @@ static int legs_compare(struct price_decimal x, struct price_decimal y)
     const struct price_decimal fine = sign > 0 ? y : x;
 
     for (; coarse.scale < fine.scale; coarse.scale++) {
-        /* __builtin_mul_overflow() of this width needs a runtime that clang does not link. */
+        /* ckd_mul() of this width needs a runtime that clang does not link. */
         const mk_i128_d most = (mk_i128_d)(~(mk_u128_d)0 >> 1) / 10;
 
         if (coarse.mantissa > most || coarse.mantissa < -most)

@@ -41,7 +41,7 @@ const struct coa_lattice_file *intents_target_file(struct coa_tool *t,
 const struct offer_content *intents_target_offer(const struct coa_lattice_file *l);
 /** Refuses a leg that its lattice cannot run because of its chain id, and warns where that id is
  * unknown. An exit status. */
-int intents_targets_check(struct coa_tool *t, struct intents_legs legs);
+[[nodiscard]] int intents_targets_check(struct coa_tool *t, struct intents_legs legs);
 /** Follows the legs from the router to the chain (trace.c). Blocks. MK_ENOTFOUND: their route has
  * none; or why the route could not be read. */
 int intents_trace(struct intents_trace *io, struct mk_fault *reterr);

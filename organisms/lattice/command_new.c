@@ -36,7 +36,8 @@ static int new_ask_beacon(struct coa_tool *t, struct new_beacon *ret)
         rv = relay_get_wait(t->loop, &spec, url, RELAY_BEACON_SPEC, BEACON_TIMEOUT_MS, &fault);
     if (web_get_u64(&seconds, spec, "SECONDS_PER_SLOT"))
         ret->slot_ms = 1000 * mk_min(seconds, UINT32_MAX);
-    web_get_u64(&ret->slot_ms, spec, "SLOT_DURATION_MS");
+    /* Older nodes state only the seconds. */
+    (void)web_get_u64(&ret->slot_ms, spec, "SLOT_DURATION_MS");
     if (rv == 0 &&
         (ret->slot_ms == 0 || !web_get_u64(&ret->genesis_s, genesis, "genesis_time") ||
          ret->genesis_s > UINT32_MAX || !EVM_BOOST_READ(&ret->fork, spec, "GENESIS_FORK_VERSION")))

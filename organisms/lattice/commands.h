@@ -16,7 +16,7 @@ int lattice_command_send(struct coa_tool *t);
 int lattice_command_slot(struct coa_tool *t);
 
 /** Fails with the first thing that `lattice check` would name. */
-int lattice_files_check(struct coa_tool *t, const struct lattice_files *f);
+[[nodiscard]] int lattice_files_check(struct coa_tool *t, const struct lattice_files *f);
 /** Sets a member's settings of atelier, relay and tally, besides its seat, from the command's
  * options. They are lent from the tool. */
 void lattice_chain_settings(struct coa_tool *t, const char *io[COA_LATTICE_ORGANISMS],

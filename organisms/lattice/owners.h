@@ -38,7 +38,8 @@ struct lattice_owners {
 };
 
 /** Reads the contacts that an option gives, as lines or as files; sorted by peer. A status. */
-int lattice_contacts_read(struct coa_tool *t, struct coa_contacts *ret, const char *option);
+[[nodiscard]] int lattice_contacts_read(struct coa_tool *t, struct coa_contacts *ret,
+                                        const char *option);
 
 /** Makes the contribution of the host with that key to the lattice of that name; lent from a.
  * MK_EINVALID: the hosts are too few, or lack that key. */

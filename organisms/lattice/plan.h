@@ -92,11 +92,12 @@ void lattice_plan_save_deployment(struct lattice_plan *p, struct coa_disk_writer
                                   struct mk_str name, const struct coa_organism_ids *ids,
                                   struct coa_contacts hosts);
 /** MK_EEXISTS if writing there would replace another lattice's files. */
-int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr);
+[[nodiscard]] int lattice_plan_check_dir(struct mk_env *e, const char *dir,
+                                         struct mk_fault *reterr);
 /** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. With
  * owners, their deals and the Deployments take the place of seats/. */
-int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
-                       struct mk_fault *reterr);
+[[nodiscard]] int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
+                                     struct mk_fault *reterr);
 /** Wipes it. */
 void lattice_plan_done(struct lattice_plan *p);
 

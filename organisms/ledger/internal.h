@@ -29,7 +29,7 @@ struct ledger_machine {
     struct coa_table unpaid;   /* keys of the rows of `shared` that have credits and no refund */
 };
 
-int ledger_check(const void *content, struct mk_fault *reterr);
+[[nodiscard]] int ledger_check(const void *content, struct mk_fault *reterr);
 int ledger_service_machine(struct mk_machine **ret, const struct coa_start *start,
                            struct mk_fault *reterr);
 /** d may be NULL. */

@@ -236,7 +236,7 @@ const char *market_record_rule(const struct market_record *r);
  * those rules. The results are lent from arena. */
 void market_clear(struct market_record *r, struct mk_arena *arena);
 /** Clears a record again. MK_EREFUSED says what differs, or which rule it breaks. */
-int market_verify(const struct market_record *r, struct mk_fault *reterr);
+MK_NODISCARD int market_verify(const struct market_record *r, struct mk_fault *reterr);
 
 extern const struct coa_service market_service;
 

@@ -132,7 +132,7 @@ void market_list_all(struct mk_machine *machine, struct mk_apply *a);
 
 /* tiers.c; without tiers in the content, these admit everybody and change nothing. */
 /** MK_EMALFORMED with the rule. */
-int market_tiers_check(const struct market *c, struct mk_fault *reterr);
+[[nodiscard]] int market_tiers_check(const struct market *c, struct mk_fault *reterr);
 /** Takes a commit of the reputation's map `scores`. */
 void market_tiers_observe(struct market_machine *m, struct mk_apply *a, const struct span_datum *d);
 /** The machine time at which the next score expires; UINT64_MAX: never. */

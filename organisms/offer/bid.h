@@ -60,7 +60,7 @@ int offer_shuffled_make(struct mk_bytes *ret, const struct offer_bidder *by, siz
                         struct mk_fault *reterr);
 /** Decodes such an order, without checking its ciphertexts; ret borrows from it. False: it is none.
  */
-bool offer_shuffled_read(struct offer_shuffled *ret, struct mk_bytes order);
+MK_NODISCARD bool offer_shuffled_read(struct offer_shuffled *ret, struct mk_bytes order);
 
 /* --- the auction's rule ----------------------------------------------------------------------- */
 

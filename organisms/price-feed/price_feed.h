@@ -64,14 +64,16 @@ int price_feed_driver_new(struct mk_driver **ret, struct mk_bytes content, const
                           struct mk_fault *reterr);
 
 /** Sets the kind of such a source, and its path or command, which is lent from it. MK_EINVALID. */
-int price_feed_source_parse(struct mk_input_spec *io, const char *source, struct mk_fault *reterr);
+MK_NODISCARD int price_feed_source_parse(struct mk_input_spec *io, const char *source,
+                                         struct mk_fault *reterr);
 /** Answers a query that is the name of one of the first n_pairs surfaces with its last item. */
 int price_feed_query_last(const struct mk_machine *m, unsigned n_pairs, const struct mk_surfaces *s,
                           struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr);
 
 /** One line, as above, into a quote. MK_EMALFORMED with the rule: what the line broke. */
-int price_feed_parse(struct price_quote *ret, const struct coa_price_feed_content *content,
-                     struct mk_str line, struct mk_fault *reterr);
+MK_NODISCARD int price_feed_parse(struct price_quote *ret,
+                                  const struct coa_price_feed_content *content, struct mk_str line,
+                                  struct mk_fault *reterr);
 /** The decimal text of a price: mantissa x 10^-scale, all its decimals. */
 void price_decimal_format(const struct price_decimal *d, char out[64]);
 

@@ -190,7 +190,8 @@ static int check_case(struct coa_tool *t, const json_t *c, struct check_count *c
     if (rule != NULL)
         return coa_tool_error(t, MK_EMALFORMED, "case %d: %s", count->cases, rule);
     web_put(&text, tick);
-    sources_json_parse(&comparable, mk_buf_bytes(&text));
+    /* NULL differs from every expected tick. */
+    (void)sources_json_parse(&comparable, mk_buf_bytes(&text));
     differs = expected != NULL && !json_equal(expected, comparable);
     count->differing += differs;
     verdict = expected == NULL ? "computed" : differs ? "differs" : "agrees";

@@ -8,6 +8,8 @@
 #include "price-oracle/evm_reports.h"
 #include "evm/txmgr.h"
 
+#include <internal/assert.h>
+
 #include <inttypes.h>
 
 struct contract {
@@ -66,7 +68,7 @@ static void contract_code(struct mk_buf *out, const struct contract *c)
 
     for (size_t i = 0; i < c->report.n; i++)
         signers[i] = evm_abi_address(&c->report.vouchers[i].signer);
-    evm_unhex(out, MK_STR(TICK_AGGREGATOR_BYTECODE));
+    MK_MUST(evm_unhex(out, MK_STR(TICK_AGGREGATOR_BYTECODE)));
     evm_abi_encode(out, args, MK_COUNT(args));
 }
 

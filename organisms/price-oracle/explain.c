@@ -94,9 +94,10 @@ static void explain_ask_quoted(struct explanation *x)
         mk_arena_printf(&t->arena, PRICE_ORACLE_QUOTED "%zu %" PRIu64, x->pair_number, x->tick.seq);
     struct mk_outcome outcome;
 
+    /* The explanation also does without this answer. */
     if (mk_query_wait(x->bond, &outcome, MK_BYTES(query, strlen(query)), MK_READ_LINEAR,
                       coa_tool_left_ms(t), &t->arena, NULL) == 0)
-        mk_decode(&x->quoted, &mk_u32_type, outcome.answer, NULL, NULL);
+        (void)mk_decode(&x->quoted, &mk_u32_type, outcome.answer, NULL, NULL);
 }
 
 static const char *explain_verdict(const struct explanation *x, size_t i)

@@ -15,7 +15,7 @@ extern const struct coa_service price_oracle_service;
 /* --- content.c --- */
 
 int price_oracle_shorten(struct coa_tree *table, struct mk_fault *reterr);
-int price_oracle_check(const void *content, struct mk_fault *reterr);
+[[nodiscard]] int price_oracle_check(const void *content, struct mk_fault *reterr);
 const char *price_oracle_warning(const void *content);
 unsigned price_oracle_surfaces(const void *content, struct mk_surface_spec *ret,
                                struct mk_arena *a);
@@ -129,11 +129,11 @@ extern const struct mk_metric price_oracle_metrics[];
 int price_oracle_driver_new(struct mk_driver **ret, const struct coa_start *s,
                             struct mk_fault *reterr);
 
-int price_oracle_read(struct coa_tool *t);
+[[nodiscard]] int price_oracle_read(struct coa_tool *t);
 int price_oracle_serve(struct coa_tool *t);
 int price_oracle_explain(struct coa_tool *t);
-int price_oracle_check_frames(struct coa_tool *t);
-int price_oracle_check_ticks(struct coa_tool *t);
+[[nodiscard]] int price_oracle_check_frames(struct coa_tool *t);
+[[nodiscard]] int price_oracle_check_ticks(struct coa_tool *t);
 /** Gives the tick of a case of `check ticks`, or JSON's null. Returns NULL, or what is wrong with
  * the case. */
 const char *price_oracle_case_tick(json_t **ret, const json_t *c);

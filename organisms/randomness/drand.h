@@ -40,8 +40,9 @@ const char *randomness_drand_scheme(const struct threshold_bls *bls);
 /** What is signed: SHA-256(previous || u64be round). */
 struct mk_b32 randomness_drand_message(uint64_t round, struct mk_bytes previous);
 /** The round's value, SHA-256(signature). MK_EMALFORMED or MK_ESIGNATURE, with the reason. */
-int randomness_drand_verify(const struct randomness_drand *d, struct mk_b32 *ret, uint64_t round,
-                            const struct randomness_bls_proof *proof, struct mk_fault *reterr);
+MK_NODISCARD int randomness_drand_verify(const struct randomness_drand *d, struct mk_b32 *ret,
+                                         uint64_t round, const struct randomness_bls_proof *proof,
+                                         struct mk_fault *reterr);
 /** When a round is due, in unix ms, at most INT64_MAX; and the last round that is due by then. */
 uint64_t randomness_drand_time_ms(const struct randomness_chain *c, uint64_t round);
 uint64_t randomness_drand_round_at(const struct randomness_chain *c, uint64_t unix_ms);
@@ -49,8 +50,8 @@ uint64_t randomness_drand_round_at(const struct randomness_chain *c, uint64_t un
 /** The League of Entropy's "default" or "quicknet", lent from a. MK_ENOTFOUND. */
 int randomness_chain_known(struct randomness_chain *ret, const char *name, struct mk_arena *a);
 /** Reads the answer to /info, of either version of the API; lent from a. MK_EMALFORMED. */
-int randomness_chain_parse(struct randomness_chain *ret, struct mk_bytes json, struct mk_arena *a,
-                           struct mk_fault *reterr);
+MK_NODISCARD int randomness_chain_parse(struct randomness_chain *ret, struct mk_bytes json,
+                                        struct mk_arena *a, struct mk_fault *reterr);
 
 struct randomness_round {
     uint64_t round;
@@ -58,8 +59,9 @@ struct randomness_round {
     struct mk_bytes randomness; /* as it was stated; may be empty */
 };
 /** Reads one round, a list, or several in a row; lent from a. MK_EMALFORMED, also for none. */
-int randomness_rounds_parse(const struct randomness_round **ret, size_t *ret_n,
-                            struct mk_bytes json, struct mk_arena *a, struct mk_fault *reterr);
+MK_NODISCARD int randomness_rounds_parse(const struct randomness_round **ret, size_t *ret_n,
+                                         struct mk_bytes json, struct mk_arena *a,
+                                         struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

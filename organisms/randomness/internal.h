@@ -52,8 +52,8 @@ int randomness_audit_tick(struct randomness_audit *a, const struct randomness_ti
 int randomness_command_verify(struct coa_tool *t);
 
 /* The commands that need no network (offline.c). */
-int randomness_check_drand(struct coa_tool *t);
-int randomness_check_vrf(struct coa_tool *t);
+[[nodiscard]] int randomness_check_drand(struct coa_tool *t);
+[[nodiscard]] int randomness_check_vrf(struct coa_tool *t);
 int randomness_print_source(struct coa_tool *t);
 extern const struct coa_command randomness_commands[];
 

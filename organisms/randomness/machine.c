@@ -2,6 +2,8 @@
  * skip after ten periods. Who sends a command never matters. */
 #include "randomness/internal.h"
 
+#include <internal/checked.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -146,7 +148,7 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
 {
     struct machine *m = MACHINE_OF(base);
     struct mk_reader r = {snapshot.p, snapshot.n, false};
-    struct mk_bytes position = mk_read_bytes(&r, mk_read_varint(&r));
+    struct mk_bytes position = mk_read_stated(&r, mk_read_varint(&r));
     int rv = mk_decode(&m->at, &randomness_position_type, position, NULL, reterr);
 
     mk_evidence_book_done(&m->book);

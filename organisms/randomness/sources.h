@@ -48,9 +48,10 @@ uint64_t randomness_chain_round(const struct randomness_sources *s, uint64_t rou
 /** When its chain makes that round, in unix ms; 0 for the other schemes. */
 uint64_t randomness_due_ms(const struct randomness_sources *s, uint64_t round);
 /** Verifies a value for the open round. The book learns the rosters of external sources. */
-int randomness_verify(const struct randomness_sources *s, const struct randomness_position *at,
-                      const struct randomness_commit *c, struct mk_evidence_book *book,
-                      struct mk_fault *reterr);
+[[nodiscard]] int randomness_verify(const struct randomness_sources *s,
+                                    const struct randomness_position *at,
+                                    const struct randomness_commit *c,
+                                    struct mk_evidence_book *book, struct mk_fault *reterr);
 
 /** The VRF key that belongs to a provider's key. RFC 9381 and Ed25519 derive their nonces alike,
  * so one key must not serve both. */

@@ -190,8 +190,9 @@ int relay_boost_submission(json_t **ret, const struct relay_offer *o, const stru
 
     if (rv != 0)
         return rv;
-    web_get_u64(&trace.gas_limit, json_object_get(*ret, "execution_payload"), "gas_limit");
-    web_get_u64(&trace.gas_used, json_object_get(*ret, "execution_payload"), "gas_used");
+    /* The payload was just written, with both fields. */
+    (void)web_get_u64(&trace.gas_limit, json_object_get(*ret, "execution_payload"), "gas_limit");
+    (void)web_get_u64(&trace.gas_used, json_object_get(*ret, "execution_payload"), "gas_used");
     json_object_set_new(*ret, "message",
                         lattice_json_of(&relay_bid_trace_type, &trace, LATTICE_BEACON));
     json_object_set_new(*ret, "signature",

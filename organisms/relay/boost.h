@@ -23,8 +23,8 @@ struct relay_roots relay_bid_trace_roots(const struct relay_bid_trace *t, struct
 
 struct mk_b48 relay_public_key(const struct mk_scalar *key);
 json_t *relay_sign(const struct mk_scalar *key, struct mk_id signing_root);
-bool relay_verifies(const struct mk_b48 *key, struct mk_id signing_root,
-                    const struct relay_signature *s);
+[[nodiscard]] bool relay_verifies(const struct mk_b48 *key, struct mk_id signing_root,
+                                  const struct relay_signature *s);
 
 /** {execution_payload, blobs_bundle, execution_requests} of a block, and its parent's beacon root.
  * MK_EMALFORMED: it has neither a payload nor a header that needs none. */

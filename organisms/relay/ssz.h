@@ -8,8 +8,8 @@
 #define RELAY_SSZ_TYPE "application/octet-stream"
 
 /** *ret is given. MK_EMALFORMED names the field. */
-int relay_ssz_decode(json_t **ret, enum relay_object what, struct mk_bytes ssz, const json_t *spec,
-                     struct mk_fault *reterr);
+[[nodiscard]] int relay_ssz_decode(json_t **ret, enum relay_object what, struct mk_bytes ssz,
+                                   const json_t *spec, struct mk_fault *reterr);
 /** Appends the encoding, or a part of it with MK_EMALFORMED. Lists' limits are not checked. */
 int relay_ssz_encode(struct mk_buf *out, enum relay_object what, const json_t *j,
                      const json_t *spec, struct mk_fault *reterr);

@@ -40,20 +40,22 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
                          struct lattice_opt_address fee_recipient);
 /** Believes `proof`, and the `txs` and `header` that fit it, and no other key. ret is lent from a.
  * MK_EMALFORMED, or an error of mk_evidence_resolve(). */
-int relay_offer_verify(struct relay_offer *ret, const json_t *j,
-                       const struct lattice_source *atelier, struct mk_arena *a,
-                       struct mk_fault *reterr);
+[[nodiscard]] int relay_offer_verify(struct relay_offer *ret, const json_t *j,
+                                     const struct lattice_source *atelier, struct mk_arena *a,
+                                     struct mk_fault *reterr);
 
 /** The proposer's answer, with its own address as the payee. */
 json_t *relay_ack_json(const struct relay_offer *o, uint64_t chain_id,
                        const struct evm_account *proposer);
 /** Sets the payee and the signature. MK_EMALFORMED. */
-int relay_ack_read(struct relay_ack *io, const json_t *j);
+[[nodiscard]] int relay_ack_read(struct relay_ack *io, const json_t *j);
 /** NULL if this address may take the slot's block, or the rule against it. */
-const char *relay_proposer_check(const struct relay_content *c, const struct evm_address *who,
-                                 uint64_t slot);
+[[nodiscard]] const char *relay_proposer_check(const struct relay_content *c,
+                                               const struct evm_address *who, uint64_t slot);
 /** The same of whoever signed an acknowledgement. */
-const char *relay_ack_check(const struct relay_content *c, struct evm_address *ret_signer,
-                            const struct relay_ack *ack, const struct mk_id *candidate);
+[[nodiscard]] const char *relay_ack_check(const struct relay_content *c,
+                                          struct evm_address *ret_signer,
+                                          const struct relay_ack *ack,
+                                          const struct mk_id *candidate);
 
 #endif /* ORGANISMS_RELAY_WIRE_H */

@@ -1,6 +1,8 @@
 /* rounds.c - samples come in, and at the end of a round scores and ranks go out (state.h). */
 #include "reputation/state.h"
 
+#include <internal/checked.h>
+
 struct reputation_subject *reputation_subject(struct reputation_machine *r,
                                               const struct mk_member_id *member)
 {
@@ -45,7 +47,7 @@ static void rounds_score(const struct reputation_machine *r, struct reputation_s
     e->key.some = keys.end - keys.first == 1;
     if (e->key.some)
         e->key.v = ((const struct reputation_signer *)coa_table_at(&r->signers, keys.first))->key;
-    if (__builtin_add_overflow(e->samples, subject->round_samples, &e->samples))
+    if (ckd_add(&e->samples, e->samples, subject->round_samples))
         e->samples = UINT32_MAX;
     subject->round_samples = 0;
     e->fresh_bps = reputation_mean_close(&subject->mean, c->half_life);

@@ -247,8 +247,8 @@ void searcher_round_viewed(struct searcher_bot *b);
 void searcher_round_answered(struct searcher_bot *b);
 void searcher_round_step(struct searcher_bot *b);
 /** MK_ELIMIT: it is too long for the auction, or for the shuffle. */
-int searcher_bundle_check(const struct searcher_bot *b, const struct offer_bundle *bundle,
-                          struct mk_fault *reterr);
+[[nodiscard]] int searcher_bundle_check(const struct searcher_bot *b,
+                                        const struct offer_bundle *bundle, struct mk_fault *reterr);
 
 int searcher_deciders_open(struct searcher_bot *b, struct mk_fault *reterr);
 /** Gives a decider another command, which is copied; NULL ends it. */
@@ -291,8 +291,9 @@ int searcher_shuffle_open(struct searcher_bot *b, struct mk_fault *reterr);
 void searcher_shuffle_step(struct searcher_shuffle *s);
 void searcher_shuffle_close(struct searcher_shuffle *s);
 /** MK_ELIMIT: no order can carry it. */
-int searcher_shuffle_check(struct searcher_shuffle *s, const struct offer_bundle *bundle,
-                           struct mk_fault *reterr);
+[[nodiscard]] int searcher_shuffle_check(struct searcher_shuffle *s,
+                                         const struct offer_bundle *bundle,
+                                         struct mk_fault *reterr);
 /** As searcher_bidder_offer(), of a bundle that was checked. */
 void searcher_shuffle_offer(struct searcher_shuffle *s, evm_wei pay,
                             const struct offer_bundle *bundle);

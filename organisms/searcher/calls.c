@@ -4,6 +4,8 @@
 #include "searcher/contracts.inc"
 #include "searcher/exact.h"
 
+#include <internal/assert.h>
+
 #include <string.h>
 
 #define SELECTOR_LEN 4u
@@ -35,7 +37,7 @@ void searcher_put_creation(struct mk_buf *out, bool desk, const struct evm_addre
 {
     const struct evm_abi argument = evm_abi_address(wrapped);
 
-    evm_unhex(out, desk ? MK_STR(DESK_BYTECODE) : MK_STR(ARBITRAGE_BYTECODE));
+    MK_MUST(evm_unhex(out, desk ? MK_STR(DESK_BYTECODE) : MK_STR(ARBITRAGE_BYTECODE)));
     if (!desk)
         evm_abi_encode(out, &argument, 1);
 }
@@ -213,7 +215,7 @@ struct searcher_revert searcher_revert_of(const json_t *result)
 
     /* Nodes differ in where they put the data. */
     if (evm_json_get_data(&data, json_object_get(json_object_get(result, "error"), "data")) != 0)
-        evm_json_get_data(&data, json_object_get(result, "returnData"));
+        (void)evm_json_get_data(&data, json_object_get(result, "returnData")); /* or none */
     if (evm_abi_get(&pool, calls_arguments(mk_buf_bytes(&data), "Refused(address)"), 0) == 0) {
         r.pool = (struct lattice_opt_address){true, calls_address_in(&pool)};
         mk_fault(&r.reason, 0, "pool: fee? It refuses what its reserves and fee_bps allow");

@@ -32,7 +32,8 @@ int searcher_tool_at_home(struct coa_tool *t,
 int searcher_tool_operator(struct coa_tool *t, struct mk_key *ret, const struct searcher_home *h);
 int searcher_tool_summary(struct coa_tool *t, struct mk_bond *bond, struct searcher_summary *ret);
 /** Is the node of that chain, and can it simulate if this kind of bot needs that? */
-int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct searcher_content *c);
+[[nodiscard]] int searcher_tool_check_node(struct coa_tool *t, const char *url,
+                                           const struct searcher_content *c);
 /** Sends data, which is freed, from an account file, and waits for its block. sender has its
  * `tool` set; the caller ends it. */
 int searcher_tool_send(struct evm_txmgr *sender, struct evm_send_options o, const char *account,

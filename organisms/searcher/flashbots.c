@@ -36,7 +36,8 @@ static void flashbots_refuse(struct parser *p, const json_t *o, const char *cons
         const json_t *j = json_object_get(o, *keys);
         uint64_t number = 1;
 
-        evm_json_get_u64(&number, j);
+        /* A text that is no number counts as a value that is set. */
+        (void)evm_json_get_u64(&number, j);
         if (json_array_size(j) > 0 || json_object_size(j) > 0 || json_is_true(j) ||
             json_number_value(j) != 0 || (json_string_length(j) > 0 && number != 0))
             web_reader_fail(&p->json, *keys, why);

@@ -29,8 +29,9 @@ struct searcher_request {
 
 /** message is NULL where the body was no JSON. 0, or an error code with its text in reterr. ret is
  * lent from a. */
-int searcher_request_parse(struct searcher_request *ret, const json_t *message, uint64_t chain_id,
-                           struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int searcher_request_parse(struct searcher_request *ret, const json_t *message,
+                                         uint64_t chain_id, struct mk_arena *a,
+                                         struct mk_fault *reterr);
 /** Checks the header "ADDRESS:SIGNATURE" of a body. False: that address has not signed it. */
 bool searcher_request_signer(struct evm_address *ret, struct mk_str header, struct mk_bytes body);
 

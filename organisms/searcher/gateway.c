@@ -143,7 +143,8 @@ static json_t *gateway_call_result(const struct atelier_run *run, size_t i, uint
     json_t *result;
     uint64_t gas = 0;
 
-    evm_json_get_u64(&gas, json_object_get(call, "gasUsed"));
+    /* The gas is only reported, as 0 if the node omits it. */
+    (void)evm_json_get_u64(&gas, json_object_get(call, "gasUsed"));
     *io_gas += gas;
     result = json_pack("{sososo?sI}", "txHash", evm_json_data(MK_ID_BYTES(&entry->hash)),
                        "fromAddress", evm_json_address(&entry->sender), "toAddress",

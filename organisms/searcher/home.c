@@ -15,7 +15,7 @@ struct evm_address searcher_setting_address(struct mk_str text)
     struct evm_address a = {{0}};
 
     if (text.n > 0)
-        evm_address_parse(&a, text, NULL);
+        (void)evm_address_parse(&a, text, NULL); /* the settings were checked when they were read */
     return a;
 }
 

@@ -84,18 +84,18 @@ struct searcher_home {
     struct mk_arena arena;
 };
 /** path: a node file whose first component is a searcher, or the folder of its node.toml. */
-int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *path,
-                       struct mk_fault *reterr);
+[[nodiscard]] int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *path,
+                                     struct mk_fault *reterr);
 /** The same of the node file's i-th component, which must exist. */
-int searcher_home_read_at(struct mk_env *e, struct searcher_home *ret, const char *path, size_t i,
-                          struct mk_fault *reterr);
+[[nodiscard]] int searcher_home_read_at(struct mk_env *e, struct searcher_home *ret,
+                                        const char *path, size_t i, struct mk_fault *reterr);
 void searcher_home_done(struct searcher_home *h);
 
 /** coa_file_open() and mk_key_parse() of a path. */
 int searcher_file_open(struct mk_env *e, struct coa_coalition_file *ret, const char *path,
                        struct mk_fault *reterr);
-int searcher_key_read(struct mk_env *e, struct mk_key *ret, const char *path,
-                      struct mk_fault *reterr);
+[[nodiscard]] int searcher_key_read(struct mk_env *e, struct mk_key *ret, const char *path,
+                                    struct mk_fault *reterr);
 /** Binds a component of a coalition file, or the organism of an organism file, without waiting. */
 int searcher_file_bond(struct mk_env *e, struct mk_network *n, struct mk_bond **ret,
                        const char *path, const char *component, struct mk_fault *reterr);
@@ -110,11 +110,13 @@ int searcher_find_lattice(const struct coa_lattice_file **ret, const struct coa_
 /** An organism's first Deployment, unsigned; lent from f and a. */
 struct mk_deployment searcher_record_of(const struct coa_organism_file *f, struct mk_arena *a);
 /** A Deployment's file, with its signature checked; lent from a. MK_ENOTFOUND, MK_EMALFORMED. */
-int searcher_record_read(struct mk_env *e, struct mk_deployment *ret, const char *path,
-                         struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int searcher_record_read(struct mk_env *e, struct mk_deployment *ret,
+                                       const char *path, struct mk_arena *a,
+                                       struct mk_fault *reterr);
 /** Signs and writes it. MK_EINVALID: the key is not that of the operator that it names. */
-int searcher_record_write(struct mk_env *e, struct mk_deployment *io, const struct mk_key *key,
-                          const char *path, struct mk_fault *reterr);
+[[nodiscard]] int searcher_record_write(struct mk_env *e, struct mk_deployment *io,
+                                        const struct mk_key *key, const char *path,
+                                        struct mk_fault *reterr);
 /** The Deployment after *io, unsigned: the candidate's content and ACL under this name. */
 void searcher_record_advance(struct mk_deployment *io, struct mk_str name,
                              const struct searcher_home *candidate);

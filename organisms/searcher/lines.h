@@ -17,12 +17,13 @@
 mk_u128_d searcher_json_amount(struct web_reader *j, const json_t *o, const char *key);
 
 void searcher_view_put(struct mk_buf *out, const struct searcher_view *v);
-int searcher_view_parse(struct searcher_view *ret, struct mk_str line, struct mk_arena *a,
-                        struct mk_fault *reterr);
+[[nodiscard]] int searcher_view_parse(struct searcher_view *ret, struct mk_str line,
+                                      struct mk_arena *a, struct mk_fault *reterr);
 void searcher_answer_put(struct mk_buf *out, uint64_t slot, const struct searcher_answer *answer);
 /** Besides: MK_ESTALE if it is for another slot. */
-int searcher_answer_parse(struct searcher_answer *ret, uint64_t slot, struct mk_str line,
-                          struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int searcher_answer_parse(struct searcher_answer *ret, uint64_t slot,
+                                        struct mk_str line, struct mk_arena *a,
+                                        struct mk_fault *reterr);
 /** Tells a policy the view's reports, asks it, and appends its answer. */
 void searcher_policy_ask(struct searcher_policy *p, struct mk_buf *out,
                          const struct searcher_view *v);

@@ -32,8 +32,9 @@ static void maker_cancelled(struct evm_txmgr *m, int status, const struct mk_fau
 
     if (status == 0) {
         /* What was mined may be an earlier cancellation, of fewer quotes. */
-        evm_abi_get_u64(&least, MK_BYTES(m->data.p + SELECTOR_BYTES, m->data.n - SELECTOR_BYTES),
-                        0);
+        /* Other data cancels no quote. */
+        (void)evm_abi_get_u64(&least,
+                              MK_BYTES(m->data.p + SELECTOR_BYTES, m->data.n - SELECTOR_BYTES), 0);
         k->bot->standing.least = mk_max(k->bot->standing.least, least);
         evm_txmgr_acknowledge(m);
         mk_host_log(k->bot->base.host, "cancelled %s quotes in block %" PRIu64,

@@ -27,8 +27,9 @@ static void trial_add(struct searcher_trial *t, uint64_t slot)
 
     searcher_report_find(&own, t->bot->machine, mk_host_surfaces(t->bot->base.host), slot);
     searcher_put_outcome_key(&key, t->bot->machine, slot);
+    /* A malformed report counts as a missing one. */
     if (mk_map_read(t->outcomes, mk_buf_bytes(&key), &value) == 0)
-        mk_decode(&other, &searcher_report_type, value, NULL, NULL);
+        (void)mk_decode(&other, &searcher_report_type, value, NULL, NULL);
     mk_buf_done(&key);
     t->slots += own.slot == slot || other.slot == slot;
     t->own += own.gain;

@@ -212,8 +212,9 @@ struct atelier_list searcher_bundle_list(const struct searcher_bot *b,
 {
     struct atelier_entry *entries = mk_arena_take(a, bundle->txs.n * sizeof *entries);
 
+    /* An invalid one stays empty, and the executor leaves its bundle out. */
     for (size_t i = 0; i < bundle->txs.n; i++)
-        atelier_entry_decode(&entries[i], bundle->txs.v[i], b->atelier.chain_id);
+        (void)atelier_entry_decode(&entries[i], bundle->txs.v[i], b->atelier.chain_id);
     return (struct atelier_list){.bundle = {entries, bundle->txs.n}, .winner.bundle = *bundle};
 }
 

@@ -2,6 +2,8 @@
 #include "signer/wire.h"
 #include "threshold/ecdsa.h"
 
+#include <internal/assert.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -149,7 +151,7 @@ int signer_key_with(struct signer_key *ret, const struct signer_key *of, struct 
     c->key.p = ret->encoded;
     if (key.n > 0) {
         memcpy(ret->encoded, key.p, key.n);
-        mk_point_decode(ret->suite, &ret->point, key.p);
+        MK_MUST(mk_point_decode(ret->suite, &ret->point, key.p));
     }
     key_derive_ids(ret);
     return 0;

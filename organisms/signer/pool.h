@@ -30,7 +30,7 @@ const struct mk_b48 *signer_pool_key(const struct signer_pool *p, size_t i);
 struct signer_client *signer_pool_find(const struct signer_pool *p, struct mk_bytes key);
 /** NULL, or the rule by which a key that it knows must not be asked for: it is in one signer's
  * table and a second holds it too. Which of them is found depends on whose table has arrived. */
-const char *signer_pool_check(const struct signer_pool *p, const struct mk_b48 *key);
+MK_NODISCARD const char *signer_pool_check(const struct signer_pool *p, const struct mk_b48 *key);
 
 /** One duty; memory of the caller. `call` is filled in and ends as for signer_call_start(), and its
  * body is an Eth2Duty. Its `request` stays zero, and its `level` is the floor. */

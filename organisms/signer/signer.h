@@ -221,11 +221,12 @@ int signer_key_with(struct signer_key *ret, const struct signer_key *of, struct 
 /** Appends what is signed for a body. Returns NULL, or the rule that the body breaks. */
 const char *signer_message(const struct signer_key *k, struct mk_buf *out, struct mk_bytes body);
 /** 0, or MK_ESIGNATURE. */
-int signer_verify(const struct signer_key *k, struct mk_bytes body, struct mk_bytes signature);
+MK_NODISCARD int signer_verify(const struct signer_key *k, struct mk_bytes body,
+                               struct mk_bytes signature);
 /** Is it a record of this key, signed by all its holders under that deployment's id? The record of
  * a created key's epoch 1 is signed under the twin's. */
-bool signer_record_valid(const struct signer_key *k, const struct signer_record *r,
-                         const struct mk_id *deployment);
+MK_NODISCARD bool signer_record_valid(const struct signer_key *k, const struct signer_record *r,
+                                      const struct mk_id *deployment);
 /** H(peer). */
 struct mk_id signer_provider_id(const struct mk_peer *peer);
 /** Was it signed, by holders who are all attested at `floor` or above? */

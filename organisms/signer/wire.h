@@ -297,11 +297,13 @@ void signer_numbered(struct mk_buf *out, uint64_t number, const struct mk_type *
 struct mk_signature signer_sign_numbered(const struct mk_key *key, const char *tag,
                                          const struct mk_id *deployment, uint64_t number,
                                          const struct mk_type *type, const void *value);
-bool signer_word_valid(const struct signer_signed_word *w, const struct mk_id *deployment);
-bool signer_request_valid(const struct signer_request *r, struct signer_path path,
-                          const struct mk_id *deployment);
-bool signer_partial_valid(const struct signer_partial *p, struct signer_path path,
-                          const struct signer_record *r, const struct mk_id *deployment);
+[[nodiscard]] bool signer_word_valid(const struct signer_signed_word *w,
+                                     const struct mk_id *deployment);
+[[nodiscard]] bool signer_request_valid(const struct signer_request *r, struct signer_path path,
+                                        const struct mk_id *deployment);
+[[nodiscard]] bool signer_partial_valid(const struct signer_partial *p, struct signer_path path,
+                                        const struct signer_record *r,
+                                        const struct mk_id *deployment);
 struct mk_id signer_request_id(const struct signer_request *r, const struct mk_id *deployment);
 void signer_card_report_data(uint8_t ret[64], const struct signer_card *card);
 
@@ -309,8 +311,8 @@ void signer_card_report_data(uint8_t ret[64], const struct signer_card *card);
 void signer_envelope_seal(struct mk_buf *out, const struct mk_id *request,
                           const struct signer_opt_kex *reply, struct mk_bytes signature);
 /** Appends the signature in it. MK_EMALFORMED, MK_ESIGNATURE. */
-int signer_envelope_open(struct mk_buf *out, struct mk_bytes envelope, const struct mk_b32 *reply,
-                         const uint8_t secret[32]);
+[[nodiscard]] int signer_envelope_open(struct mk_buf *out, struct mk_bytes envelope,
+                                       const struct mk_b32 *reply, const uint8_t secret[32]);
 
 /** The number of shares that make a key. */
 unsigned signer_quorum(uint8_t scheme, unsigned threshold);
@@ -341,12 +343,12 @@ bool signer_signed_by(const struct signer_kind *kind, const struct mk_peer *auth
 
 /* --- the content (key.c) ---------------------------------------------------------------------- */
 
-int signer_content_check(const void *content, struct mk_fault *reterr);
+[[nodiscard]] int signer_content_check(const void *content, struct mk_fault *reterr);
 /** A key that moves keeps its scheme and what it signs. */
 bool signer_may_carry(const struct signer_key *from, const struct signer_key *to);
 /** Reads a signer's organism file. End *ret_file with coa_organism_file_done() in any case. */
-int signer_file_read(struct coa_organism_file *ret_file, struct signer_key *ret, const char *path,
-                     struct mk_bytes text, struct mk_fault *reterr);
+[[nodiscard]] int signer_file_read(struct coa_organism_file *ret_file, struct signer_key *ret,
+                                   const char *path, struct mk_bytes text, struct mk_fault *reterr);
 /** The reference that binds exactly this deployment, whatever its operator has published. */
 struct mk_reference signer_reference(const struct signer_key *k, const struct coa_notes *notes,
                                      const struct mk_acl_composition *acl, struct mk_arena *a);

@@ -3,6 +3,8 @@
 #include "tally/escrow.inc"
 #include "tally/settlement.inc"
 
+#include <internal/assert.h>
+
 #include <string.h>
 
 #define PAYMENT_TYPE "Payment(address to,uint256 amount)"
@@ -48,7 +50,7 @@ void tally_contract_create(struct mk_buf *out, const struct tally_content *c)
     const struct evm_abi args[] = {contract_signers(signers, c->signers),
                                    evm_abi_uint(c->threshold)};
 
-    evm_unhex(out, MK_STR(LATTICE_SETTLEMENT_BYTECODE));
+    MK_MUST(evm_unhex(out, MK_STR(LATTICE_SETTLEMENT_BYTECODE)));
     evm_abi_encode(out, args, MK_COUNT(args));
 }
 
@@ -99,7 +101,7 @@ void tally_escrow_create(struct mk_buf *out, const struct tally_content *c,
     const struct evm_abi args[] = {evm_abi_address(&c->settlement),
                                    contract_signers(signers, ledger), evm_abi_uint(threshold)};
 
-    evm_unhex(out, MK_STR(LATTICE_ESCROW_BYTECODE));
+    MK_MUST(evm_unhex(out, MK_STR(LATTICE_ESCROW_BYTECODE)));
     evm_abi_encode(out, args, MK_COUNT(args));
 }
 

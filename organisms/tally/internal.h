@@ -36,8 +36,8 @@ struct tally {
 };
 
 /** MK_EREFUSED with the rule, unless this can be the candidate's block. */
-int tally_seen_check(const struct tally_seen *s, const struct atelier_candidate *c,
-                     struct mk_fault *reterr);
+[[nodiscard]] int tally_seen_check(const struct tally_seen *s, const struct atelier_candidate *c,
+                                   struct mk_fault *reterr);
 /** The payments for a block that has passed that check; lent from a. */
 struct tally_payments tally_divide(const struct tally_seen *s, const struct atelier_candidate *c,
                                    const struct evm_address *proposer, struct mk_arena *a);

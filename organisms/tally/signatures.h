@@ -10,7 +10,7 @@ uint64_t tally_signer_bit(struct tally_signers signers, const struct evm_address
 uint64_t tally_signature_bit(struct tally_signers signers, const struct evm_word *digest,
                              const struct lattice_ecdsa *signature);
 /** Refuses a signature whose bit is 0 or is among those that have signed. */
-int tally_signature_check(struct mk_apply *a, uint64_t signed_bits, uint64_t bit);
+[[nodiscard]] int tally_signature_check(struct mk_apply *a, uint64_t signed_bits, uint64_t bit);
 /** The list with one more, in the order of the signers; lent from a. */
 struct tally_signatures tally_signatures_with(struct tally_signatures list, uint64_t signed_bits,
                                               uint64_t bit, const struct lattice_ecdsa *signature,

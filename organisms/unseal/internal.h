@@ -20,8 +20,10 @@ struct unseal {
     uint64_t voided; /* in total, for metrics */
 };
 
-int unseal_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
-int unseal_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
+[[nodiscard]] int unseal_machine_new(struct mk_machine **ret, const struct coa_start *s,
+                                     struct mk_fault *reterr);
+[[nodiscard]] int unseal_driver_new(struct mk_driver **ret, const struct coa_start *s,
+                                    struct mk_fault *reterr);
 extern const struct mk_metric unseal_metrics[];
 
 #endif /* ORGANISMS_UNSEAL_INTERNAL_H */

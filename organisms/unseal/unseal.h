@@ -22,7 +22,7 @@ MK_STRUCT_DECLARE(unseal_content, UNSEAL_CONTENT_TABLE)
     F(S, lattice_opt_address, refund)
 MK_STRUCT_DECLARE(unseal_order, UNSEAL_ORDER_TABLE)
 MK_SEQ_DECLARE(unseal_orders, unseal_order)
-bool unseal_orders_have(struct unseal_orders orders, struct mk_bytes tx);
+MK_NODISCARD bool unseal_orders_have(struct unseal_orders orders, struct mk_bytes tx);
 
 #define UNSEAL_POOL_TABLE(F, S)                                                     \
     F(S, mk_u64, slot)                                                              \

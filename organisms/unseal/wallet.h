@@ -26,9 +26,9 @@ struct unseal_letter {
 };
 /** deployment and content are unseal's; all is copied. MK_ELIMIT: the order does not fit into a
  * message; MK_EMALFORMED: the content's key is none. */
-int unseal_letter_init(struct unseal_letter *ret, struct mk_env *loop,
-                       const struct mk_id *deployment, const struct unseal_content *c,
-                       const struct unseal_order *order, struct mk_fault *reterr);
+MK_NODISCARD int unseal_letter_init(struct unseal_letter *ret, struct mk_env *loop,
+                                    const struct mk_id *deployment, const struct unseal_content *c,
+                                    const struct unseal_order *order, struct mk_fault *reterr);
 /** Wipes and frees it, once it is done or cancelled. All zero is fine. */
 void unseal_letter_done(struct unseal_letter *l);
 

@@ -91,7 +91,7 @@ static void vote_count(const struct vote_machine *v, struct vote_count *ret, con
     struct vote_verdict verdict = {0};
     struct span_voice voice;
 
-    mk_decode(&ret->input, &mk_id_type, c->key, NULL, NULL);
+    (void)mk_decode(&ret->input, &mk_id_type, c->key, NULL, NULL); /* no ballot has the zero id */
     for (size_t at = 0; span_next_voice(s, &at, &voice); verdict.voices++) {
         const struct vote_ballot *ballot =
             coa_table_find(&v->ballots, &(struct vote_ballot){ret->input, {voice.member}});

@@ -1,6 +1,7 @@
 /* machine.c - the workspace's machine: which rule takes a command, and when things end. */
 #include "workspace/state.h"
 
+#include <internal/checked.h>
 #include <internal/apply.h>
 #include <internal/growth.h>
 
@@ -280,8 +281,8 @@ static void machine_load_storage(struct workspace_machine *w, struct mk_reader *
 
     for (size_t i = 0; i < MK_COUNT(tables); i++)
         coa_table_load(tables[i], in);
-    if (mk_decode(&w->storage, &workspace_storage_type, mk_read_bytes(in, mk_read_varint(in)), NULL,
-                  NULL) != 0)
+    if (mk_decode(&w->storage, &workspace_storage_type, mk_read_stated(in, mk_read_varint(in)),
+                  NULL, NULL) != 0)
         in->failed = true;
 }
 

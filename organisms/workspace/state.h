@@ -173,8 +173,9 @@ void workspace_expire_allowances(struct workspace_machine *w, struct mk_apply *a
 void workspace_segment_put_erased(struct mk_buf *out, uint64_t index);
 /** Appends a segment's file without these messages, and to `removed` (may be NULL) a
  * workspace_erase for each that it had. False: it is no segment. */
-bool workspace_segment_rewrite(struct mk_buf *out, struct mk_buf *removed, struct mk_bytes file,
-                               uint64_t first, struct workspace_targets targets);
+[[nodiscard]] bool workspace_segment_rewrite(struct mk_buf *out, struct mk_buf *removed,
+                                             struct mk_bytes file, uint64_t first,
+                                             struct workspace_targets targets);
 int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
                         const struct workspace_rewritten *c, struct mk_bytes command);
 /** A quorum has the rewritten file. */

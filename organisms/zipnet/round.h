@@ -28,8 +28,8 @@ int zipnet_key_order(const void *a, const void *b);
 /** A key's place in a sorted list, or the list's length. */
 size_t zipnet_key_index(struct zipnet_keys keys, const struct mk_b32 *dh);
 /** May this subset of a round's clients be opened? MK_EREFUSED with the rule. */
-int zipnet_present_check(const struct zipnet_content *c, size_t clients, struct mk_bytes present,
-                         struct mk_fault *reterr);
+MK_NODISCARD int zipnet_present_check(const struct zipnet_content *c, size_t clients,
+                                      struct mk_bytes present, struct mk_fault *reterr);
 
 /* --- pads ------------------------------------------------------------------------------------- */
 

@@ -41,7 +41,7 @@ MK_SEQ_DECLARE(zipnet_aggregators, mk_peer)
 MK_STRUCT_DECLARE(zipnet_content, ZIPNET_CONTENT_TABLE)
 extern const struct zipnet_content zipnet_defaults;
 /** Checks a struct zipnet_content. MK_EMALFORMED with the rule. */
-int zipnet_content_check(const void *content, struct mk_fault *reterr);
+MK_NODISCARD int zipnet_content_check(const void *content, struct mk_fault *reterr);
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 

@@ -39,13 +39,13 @@ struct agent {
  * after a complaint. */
 int agent_open(struct agent *a, const char *path, const struct reach *r);
 /** The same for a command that only reads, to which an agent directory lends its key. */
-int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
+[[nodiscard]] int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
 /** Which of the file's fingerprints r->expect is. A status, after a complaint. */
 int agent_take_pin(enum coa_pin *ret, const struct coa_coalition_file *f, const char *path,
                    const struct reach *r);
 /** Checks a pin before a command reads its other inputs or acts on them. It leaves a file that it
  * cannot read to agent_open(), which checks the pin again. */
-int agent_check_pin_early(const char *path, const char *expect);
+[[nodiscard]] int agent_check_pin_early(const char *path, const char *expect);
 /** Runs the loop for that long, so that members are not asked all the time. */
 void agent_pause(struct agent *a, uint32_t ms);
 /** If path is a node's directory, the advice about silent members says how to start that node. */
@@ -56,8 +56,8 @@ void agent_close(struct agent *a);
 bool agent_same_surfaces(const struct coa_organism_file *a, const struct coa_organism_file *b);
 
 /** The tickets that r names: n_tickets of them, given from the arena. MK_EINVALID. */
-int load_tickets(const struct reach *r, const struct mk_bytes **ret, struct mk_arena *arena,
-                 struct mk_fault *reterr);
+[[nodiscard]] int load_tickets(const struct reach *r, const struct mk_bytes **ret,
+                               struct mk_arena *arena, struct mk_fault *reterr);
 
 /** A component by name: a module's kind, an organism's role or its own name, or a stable id in hex.
  */

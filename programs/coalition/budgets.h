@@ -26,7 +26,7 @@ struct budget_words {
 struct coa_budgets budgets_load(const char *config, const struct budget_words *words,
                                 struct mk_arena *a);
 /** Does each new budget name one of these components? */
-int budgets_check_names(const struct budget_words *words, const json_t *names);
+[[nodiscard]] int budgets_check_names(const struct budget_words *words, const json_t *names);
 /** Sets them in the text of a node file. */
 int budgets_put(struct mk_buf *io, struct coa_budgets all);
 /** Changes the node file, and restarts the node if that makes a difference. */

@@ -9,16 +9,16 @@
 /** pc(T) of a text: str verbatim; numbers in decimal; true or false; bytes and ids as hex; an
  * enum's variant by its name; anything else as JSON, a struct also as the hex of its encoding.
  * Given from the arena. A status, after a complaint that names `what`. */
-int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text, const char *what,
-                struct mk_arena *arena);
+[[nodiscard]] int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text,
+                              const char *what, struct mk_arena *arena);
 /** As JSON; the bytes in hex when they are no such datum. */
 json_t *datum_json(const struct mk_type *t, struct mk_bytes b);
 /** As datum_parse() takes it; terminated, given from the arena. */
 struct mk_str datum_word(const struct mk_type *t, struct mk_bytes b, struct mk_arena *arena);
 
 /** The write that words mean, words[0] its name. A status, after a complaint. */
-int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *const *words,
-             unsigned n, struct mk_arena *arena);
+[[nodiscard]] int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec,
+                           const char *const *words, unsigned n, struct mk_arena *arena);
 
 /** What options say of a surface that no file declares, and of a write to it. */
 struct surface_words {
@@ -46,11 +46,11 @@ int surface_declare(struct mk_surface_spec *ret, const struct component *c,
                     const char *const *words, const struct surface_words *w);
 /** A status: refuses a component whose file shows that it would read a write as a command of its
  * own. */
-int surface_check_writable(const struct component *c);
+[[nodiscard]] int surface_check_writable(const struct component *c);
 /** A certified write, under a lease unless that is 0; as mk_collection_write_wait(). */
-int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec, const struct mk_op *op,
-                 uint64_t lease, uint32_t timeout_ms, struct mk_written *ret,
-                 struct mk_fault *reterr);
+[[nodiscard]] int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec,
+                               const struct mk_op *op, uint64_t lease, uint32_t timeout_ms,
+                               struct mk_written *ret, struct mk_fault *reterr);
 
 /** An entry of any shape. Its bytes are lent. */
 struct collection_entry {
@@ -78,8 +78,8 @@ json_t *collection_entry_json(const struct mk_surface_spec *spec, const struct c
 bool collection_is_single(enum mk_surface_kind kind);
 /** What a look-up takes for a word: a key, or a set's element. As datum_parse(). A cell or a once
  * ignores the word. */
-int collection_key_parse(struct mk_bytes *ret, const struct mk_surface_spec *spec, const char *word,
-                         struct mk_arena *arena);
+[[nodiscard]] int collection_key_parse(struct mk_bytes *ret, const struct mk_surface_spec *spec,
+                                       const char *word, struct mk_arena *arena);
 
 /** What the commands that follow a collection share. */
 struct collection_watch {

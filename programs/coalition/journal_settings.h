@@ -24,7 +24,7 @@ int journal_turn_on(const char *config, const struct mk_peer *reader);
 void journal_add_reader(struct mk_journal_readers *io, const struct mk_peer *peer,
                         struct mk_arena *a);
 /** Refuses the node file of a society. */
-int journal_check_allowed(const char *config);
+[[nodiscard]] int journal_check_allowed(const char *config);
 
 /** Prints a line that begins with `lead`, and any warning; nothing if no journal is kept. */
 void journal_print(const char *lead, struct mk_reported_journal j);

@@ -27,11 +27,12 @@ struct key_range {
 const char *key_range_needs_order(const struct key_range *r);
 bool key_range_is_given(const struct key_range *r);
 /** The range in a map with that key type, lent from the arena. A status, after a complaint. */
-int key_range_parse(struct mk_range *ret, const struct key_range *r, const struct mk_type *key,
-                    struct mk_arena *arena);
+[[nodiscard]] int key_range_parse(struct mk_range *ret, const struct key_range *r,
+                                  const struct mk_type *key, struct mk_arena *arena);
 /** Encodes a JSON object of a struct's leading fields, so pc(K) starts with *ret if it has them.
  * Lent from the arena. A status, after a complaint that names the option. */
-int key_range_parse_fields(struct mk_bytes *ret, const struct mk_type *key, const char *text,
-                           const char *option, struct mk_arena *arena);
+[[nodiscard]] int key_range_parse_fields(struct mk_bytes *ret, const struct mk_type *key,
+                                         const char *text, const char *option,
+                                         struct mk_arena *arena);
 
 #endif

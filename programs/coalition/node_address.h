@@ -22,7 +22,7 @@ const char *node_local_address(struct mk_arena *arena, const char *listen);
 /** word/node.toml or word, when there is such a file; else NULL. */
 const char *node_config_at(struct mk_arena *arena, const char *word);
 /** A node file and its key. ret is zeroed before, and is to be freed also after a failure. */
-int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
-              struct mk_key *ret_key, struct mk_fault *fault);
+[[nodiscard]] int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
+                            struct mk_key *ret_key, struct mk_fault *fault);
 
 #endif

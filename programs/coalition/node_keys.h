@@ -10,8 +10,9 @@ struct signer_node_keys;
 
 /** Reads what `key` or `store_key` of the node file at `config` says. sealing is NULL without
  * [sealing], and else the loop must have its unsealer. MK_EINVALID. */
-int node_key_read(struct mk_env *loop, struct mk_key *ret, const struct signer_node_keys *sealing,
-                  const char *config, struct mk_str setting, struct mk_fault *reterr);
+[[nodiscard]] int node_key_read(struct mk_env *loop, struct mk_key *ret,
+                                const struct signer_node_keys *sealing, const char *config,
+                                struct mk_str setting, struct mk_fault *reterr);
 /** The same for a command that has neither yet. With [sealing] it asks the signer. */
 int node_key_fetch(struct mk_key *ret, const char *config, const struct coa_node_file *file,
                    struct mk_str setting, struct mk_fault *reterr);

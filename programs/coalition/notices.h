@@ -14,7 +14,8 @@
 /** A notice that cannot be written is lost, like a line of the log. */
 void notices_append(const char *path, const struct mk_notice *notice);
 /** Visits the complete lines from that offset on, and advances it. False: there is no such file. */
-bool notices_read(const char *path, uint64_t *io_offset,
-                  void (*visit)(void *arg, const struct mk_notice *notice), void *arg);
+[[nodiscard]] bool notices_read(const char *path, uint64_t *io_offset,
+                                void (*visit)(void *arg, const struct mk_notice *notice),
+                                void *arg);
 
 #endif

@@ -75,13 +75,13 @@ void wrong_verb(const char *typed, const char *expected) __attribute__((noreturn
 void expect_words(const struct words *w, unsigned least, unsigned most, const char *usage);
 
 /** The whole text as a decimal number: 0 or MK_EMALFORMED. */
-int parse_u64(uint64_t *ret, const char *text, uint64_t max);
+[[nodiscard]] int parse_u64(uint64_t *ret, const char *text, uint64_t max);
 
 #define SECOND_MS UINT64_C(1000)
 #define HOUR_MS (3600 * SECOND_MS)
 /** A duration as files write it ("500ms", "1h30m"), or a number of unit_ms. With unit_ms 0 the only
  * such number is 0. Returns 0 or MK_EMALFORMED. */
-int parse_duration(uint64_t *ret_ms, const char *text, uint64_t unit_ms);
+[[nodiscard]] int parse_duration(uint64_t *ret_ms, const char *text, uint64_t unit_ms);
 /** The value of --name as a decimal number of unit_ms, or wrong_usage(). Seconds are rounded up;
  * larger units must be whole. */
 const char *option_in_units(const char *name, const char *value, uint64_t unit_ms);

@@ -9,7 +9,7 @@
  * prints nothing. End with generations_done(). */
 void generations_read(struct generations *ret, const char *path);
 /** present_load() for a node's directory or its node file. */
-int present_read(struct present *ret, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int present_read(struct present *ret, const char *path, struct mk_fault *reterr);
 /** p->file as commands read it: with the present file of each such member, and with the later hosts
  * and the node itself in `peers`. The edits exist only in this process (overlay.h). */
 const char *present_view(struct present *p);

@@ -83,17 +83,17 @@ struct mk_id id_of_word(const char *what, const char *word, bool *ret_hashed);
 
 /** The whole file, "-" for standard input; at most COA_SERIALISED_MAX bytes. MK_ENOTFOUND,
  * MK_ELIMIT, MK_EIO with the reason in reterr. */
-int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
+[[nodiscard]] int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** path/name if path is a folder with such a file, else path itself. */
 const char *file_in_folder(const char *path, const char *name);
 /** As read_file(), for a file that the user named: whatever is wrong with it is MK_EINVALID (status
  * 2). */
-int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
+[[nodiscard]] int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** As read_named(), lent from arena. */
-int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
-              struct mk_fault *reterr);
+[[nodiscard]] int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
+                            struct mk_fault *reterr);
 /** write_file(); a status. */
-int save_file(const char *path, struct mk_bytes content, unsigned mode);
+[[nodiscard]] int save_file(const char *path, struct mk_bytes content, unsigned mode);
 /** If it does not, errno says why. */
 bool path_exists(const char *path);
 /** A loader that reads from the disk. */
@@ -104,23 +104,24 @@ void print_warnings(const struct coa_warnings *w);
 /** print_json() of an object, which gets the warnings about TDX pins so far as `unpinned`. */
 void print_json_warned(json_t *taken);
 /** Reads and parses; prints warnings on standard error. A status; 0 fills ret. */
-int load_coalition(struct coa_coalition_file *ret, const char *path);
-int load_bindable(struct coa_coalition_file *ret, const char *path); /* coa_file_open() */
-int load_organism(struct coa_organism_file *ret, const char *path);
-int load_lattice(struct coa_lattice_file *ret, const char *path);
+[[nodiscard]] int load_coalition(struct coa_coalition_file *ret, const char *path);
+[[nodiscard]] int load_bindable(struct coa_coalition_file *ret,
+                                const char *path); /* coa_file_open() */
+[[nodiscard]] int load_organism(struct coa_organism_file *ret, const char *path);
+[[nodiscard]] int load_lattice(struct coa_lattice_file *ret, const char *path);
 /** Reads and parses; the errors are those of read_file() and coa_node_file_parse(). */
-int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *reterr);
 /** What kind of file it is. A status; a file on standard input could not be read twice, so "-"
  * is refused. */
-int load_kind(enum coa_file_kind *ret, const char *path);
+[[nodiscard]] int load_kind(enum coa_file_kind *ret, const char *path);
 /** A peer key from a file made by `coalition key new`; MK_EINVALID when it is not there, no key, or
  * others may read it. */
-int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr);
 /** A new key in a new file of mode 0600. MK_EEXISTS: a file is there already; MK_EIO. */
 int make_key(struct mk_key *ret, const char *path, struct mk_fault *reterr);
 /** Its two halves: a new key; a key into a new file. */
 void draw_key(struct mk_key *ret);
-int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr);
+[[nodiscard]] int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr);
 
 /** A type by its name, or by its layout (coa_type_of); NULL: neither. */
 const struct mk_type *type_named(const char *text);

@@ -78,7 +78,7 @@ const char *project_missing(struct mk_arena *a, const char *config);
 bool project_is_self(const struct coa_node_program *p);
 /** Refuses this program if it was named in place of a WebAssembly module, for the node in dir and
  * the file (may be NULL) that it is to run. A status. */
-int project_check_needed(const char *dir, const char *file);
+[[nodiscard]] int project_check_needed(const char *dir, const char *file);
 /** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
 /** Makes it name the first n of these words. A status. */

@@ -31,7 +31,7 @@ void signing_take_signature(const struct cli_option *o, const char *value);
 /** Was any of the three given? */
 bool signing_given(const struct signing *s);
 /** Reads the keys; a status. signing_done() wipes them, whatever it was. */
-int signing_load(struct signing *s);
+[[nodiscard]] int signing_load(struct signing *s);
 void signing_done(struct signing *s);
 /** What --message prints; message is freed. A status. */
 int signing_print(const struct signing *s, struct mk_buf *message, bool json);

@@ -27,7 +27,7 @@ struct usage {
 };
 
 /** Appends the items of a text to u. MK_EMALFORMED with the rule. */
-int usage_parse(struct usage *u, const char *text, struct mk_fault *reterr);
+[[nodiscard]] int usage_parse(struct usage *u, const char *text, struct mk_fault *reterr);
 bool usage_is_option(const struct usage_item *item);
 /** The place of the first item of that name, or -1. */
 int usage_find(const struct usage *u, const char *name);

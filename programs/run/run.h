@@ -62,7 +62,7 @@ struct mk_bytes os_read_bytes(const char *path);
 /** Prints a value as a line of JSON. */
 void os_print(const struct mk_type *type, const void *value);
 int os_send(int fd, const void *p, size_t n);
-int os_write(const char *path, struct mk_bytes content);
+[[nodiscard]] int os_write(const char *path, struct mk_bytes content);
 /** Writes to a file of the kernel, which must exist. */
 int os_set(const char *path, const char *text);
 /** The n-th number after `label` in a file; 0 if there is none. */
@@ -80,7 +80,7 @@ void os_reset_signals(void);
 int check_machine(bool unlimited);
 
 /* cgroup.c. Without cgroup_create() the later ones do nothing. */
-int cgroup_check(void);
+[[nodiscard]] int cgroup_check(void);
 int cgroup_create(const struct run *r);
 int cgroup_join(pid_t pid);
 uint64_t cgroup_cpu_ns(void);

@@ -50,8 +50,8 @@ struct mk_collateral {
 struct crl_item *mk_collateral_list(const struct mk_collateral *c, const uint8_t signer[32]);
 
 /** Is it no older than what was seen? 0; MK_ESTALE. */
-int mk_seen_check(const struct mk_collateral *c, const struct seen_item *fresh, const char *what,
-                  struct mk_fault *reterr);
+[[nodiscard]] int mk_seen_check(const struct mk_collateral *c, const struct seen_item *fresh,
+                                const char *what, struct mk_fault *reterr);
 /** It was taken in. 0; MK_ELIMIT. */
 int mk_seen_note(struct mk_collateral *c, const struct seen_item *fresh, struct mk_fault *reterr);
 

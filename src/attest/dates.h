@@ -12,6 +12,6 @@ struct date {
 /** MK_EMALFORMED: no such day, or before 1970. */
 int mk_date_to_unix(uint64_t *ret, const struct date *d);
 /** Reads exactly what mk_date_text() writes. */
-int mk_date_parse(uint64_t *ret, struct mk_str text);
+[[nodiscard]] int mk_date_parse(uint64_t *ret, struct mk_str text);
 
 #endif /* ATTEST_DATES_H */

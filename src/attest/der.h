@@ -18,7 +18,7 @@
  * der again. OpenSSL copies a field of type ASN1_SEQUENCE, or a SEQUENCE in an ASN1_ANY, with its
  * header and without checking it: see mk_der_is_sequence(). `type` must not cache its encoding,
  * as X509 and X509_NAME do. */
-void *mk_der_decode(const ASN1_ITEM *type, struct mk_bytes der);
+[[nodiscard]] void *mk_der_decode(const ASN1_ITEM *type, struct mk_bytes der);
 
 /** The bytes of a string, lent from it; the pointer is never NULL. */
 struct mk_bytes mk_der_bytes(const ASN1_STRING *s);

@@ -12,8 +12,10 @@ struct evp_pkey_st *mk_p256_key(const uint8_t xy[64]);
 void mk_p256_key_free(struct evp_pkey_st *k); /* NULL is fine */
 
 /** A signature in DER (SEQUENCE of r and s) over message. */
-bool mk_p256_verify_der(struct evp_pkey_st *k, struct mk_bytes message, struct mk_bytes signature);
+[[nodiscard]] bool mk_p256_verify_der(struct evp_pkey_st *k, struct mk_bytes message,
+                                      struct mk_bytes signature);
 /** A signature r || s. */
-bool mk_p256_verify(struct evp_pkey_st *k, struct mk_bytes message, const uint8_t signature[64]);
+[[nodiscard]] bool mk_p256_verify(struct evp_pkey_st *k, struct mk_bytes message,
+                                  const uint8_t signature[64]);
 
 #endif /* ATTEST_P256_H */

@@ -17,11 +17,12 @@ bool mk_pem_is(struct mk_bytes text);
 /** Decodes the blocks of text, at most max, in order; their bytes go into `into`, which must
  * be empty and stay. Lines of base64 of any length, ended by LF or CRLF; between the blocks
  * and behind them nothing but ends of lines and zeros. MK_EMALFORMED, MK_ELIMIT. */
-int mk_pem_read(struct pem_block *ret, size_t max, size_t *ret_n, struct mk_bytes text,
-                struct mk_buf *into, struct mk_fault *reterr);
+[[nodiscard]] int mk_pem_read(struct pem_block *ret, size_t max, size_t *ret_n,
+                              struct mk_bytes text, struct mk_buf *into, struct mk_fault *reterr);
 /** The same for an operator's file: text around the blocks and white space in them are ignored, and
  * it may be percent-encoded, as in the headers of Intel's service. */
-int mk_pem_read_lax(struct pem_block *ret, size_t max, size_t *ret_n, struct mk_bytes text,
-                    struct mk_buf *into, struct mk_fault *reterr);
+[[nodiscard]] int mk_pem_read_lax(struct pem_block *ret, size_t max, size_t *ret_n,
+                                  struct mk_bytes text, struct mk_buf *into,
+                                  struct mk_fault *reterr);
 
 #endif /* ATTEST_PEM_H */

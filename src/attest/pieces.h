@@ -23,7 +23,7 @@ struct pieces {
 };
 
 /** Takes doc apart; ret must be zero at first, and is done with mk_pieces_done() in any case. */
-int mk_pieces_read(struct pieces *ret, struct mk_bytes doc, struct mk_fault *reterr);
+[[nodiscard]] int mk_pieces_read(struct pieces *ret, struct mk_bytes doc, struct mk_fault *reterr);
 void mk_pieces_done(struct pieces *p);
 
 #endif /* ATTEST_PIECES_H */

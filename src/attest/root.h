@@ -23,7 +23,8 @@ struct span {
 };
 
 /** MK_ESTALE with the date: now is outside. */
-int mk_span_check(const struct span *s, const char *what, uint64_t now_s, struct mk_fault *reterr);
+[[nodiscard]] int mk_span_check(const struct span *s, const char *what, uint64_t now_s,
+                                struct mk_fault *reterr);
 void mk_span_narrow(struct span *s, uint64_t from, uint64_t to);
 
 /** A PCK that is signed by a CA that is signed by the root. */
@@ -58,7 +59,8 @@ int mk_root_signed(struct mk_quote_root *r, const struct x509_cert *c, struct mk
 /** Is c the root itself, or another certificate of the same name and key? */
 bool mk_root_is(const struct mk_quote_root *r, const struct x509_cert *c);
 /** A CA below the root that may sign certificates and lists. */
-int mk_root_check_ca(struct mk_quote_root *r, const struct x509_cert *c, struct mk_fault *reterr);
+[[nodiscard]] int mk_root_check_ca(struct mk_quote_root *r, const struct x509_cert *c,
+                                   struct mk_fault *reterr);
 
 /** Is it one of Intel's own quoting enclaves, and not under debug? For quotes that are judged
  * without a QE identity: a PCK also signs reports of others who may use the provisioning key. */

@@ -69,9 +69,11 @@ struct qe_identity {
 };
 
 /** From the exact bytes that were signed. given. */
-int mk_tcb_info_parse(struct tcb_info **ret, struct mk_bytes json, struct mk_fault *reterr);
+[[nodiscard]] int mk_tcb_info_parse(struct tcb_info **ret, struct mk_bytes json,
+                                    struct mk_fault *reterr);
 void mk_tcb_info_free(struct tcb_info *t); /* NULL is fine */
-int mk_qe_identity_parse(struct qe_identity **ret, struct mk_bytes json, struct mk_fault *reterr);
+[[nodiscard]] int mk_qe_identity_parse(struct qe_identity **ret, struct mk_bytes json,
+                                       struct mk_fault *reterr);
 void mk_qe_identity_free(struct qe_identity *q);
 
 /** Fills v's status, date, advisories, evaluation number. MK_EREFUSED with the reason when the

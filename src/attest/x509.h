@@ -34,7 +34,8 @@ struct x509_cert {
 };
 
 /** *ret is given. MK_EMALFORMED; MK_ELIMIT: longer than X509_DER_MAX. */
-int mk_x509_cert_parse(struct x509_cert *ret, struct mk_bytes der, struct mk_fault *reterr);
+[[nodiscard]] int mk_x509_cert_parse(struct x509_cert *ret, struct mk_bytes der,
+                                     struct mk_fault *reterr);
 /** Frees and zeroes it; a zeroed one is fine. */
 void mk_x509_cert_done(struct x509_cert *c);
 /** The common name of a name, for messages; "" when there is none. Returns out. */
@@ -49,7 +50,8 @@ struct x509_crl {
 };
 
 /** *ret is given. MK_EMALFORMED. */
-int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault *reterr);
+[[nodiscard]] int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der,
+                                    struct mk_fault *reterr);
 /** Frees and zeroes it; a zeroed one is fine. */
 void mk_x509_crl_done(struct x509_crl *crl);
 bool mk_x509_crl_lists(const struct x509_crl *crl, struct mk_bytes serial);
@@ -63,6 +65,7 @@ struct x509_platform {
     uint8_t fmspc[6];
 };
 
-int mk_x509_platform_parse(struct x509_platform *ret, struct mk_bytes sgx, struct mk_fault *reterr);
+[[nodiscard]] int mk_x509_platform_parse(struct x509_platform *ret, struct mk_bytes sgx,
+                                         struct mk_fault *reterr);
 
 #endif /* ATTEST_X509_H */

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 
+#include <internal/checked.h>
 #include <mosaik/bytes.h>
 #include <string.h>
 
@@ -11,7 +12,7 @@ struct mk_blob *mk_blob_take(size_t n)
     struct mk_blob *b;
 
     MK_ASSERT(n <= UINT32_MAX);
-    b = mk_realloc(NULL, sizeof *b + n); /* not zeroed: the caller fills it */
+    b = mk_realloc(NULL, mk_size_for(sizeof *b, n, 1)); /* not zeroed: the caller fills it */
     b->refs = 1;
     b->n = (uint32_t)n;
     return b;

@@ -212,8 +212,9 @@ static const struct mk_type *calls_parse_layout(const json_t *layout, struct mk_
     const struct mk_str text = {json_string_value(layout), json_string_length(layout)};
     const struct mk_type *key = NULL, *t = NULL;
 
+    /* A malformed layout leaves t NULL. */
     if (text.n > 0 && text.n <= LAYOUT_MAX)
-        mk_type_of_grown_layout(&key, &t, text, a, NULL);
+        (void)mk_type_of_grown_layout(&key, &t, text, a, NULL);
     return key == NULL ? t : NULL;
 }
 

@@ -12,6 +12,7 @@ enum coa_own {
 };
 /** The rule that a clause breaks here, or NULL. */
 const char *coa_own_clause_rule(const struct mk_acl_clause *c, enum coa_own own);
-int coa_acl_check(const struct mk_acl_composition *acl, enum coa_own own, struct mk_fault *reterr);
+[[nodiscard]] int coa_acl_check(const struct mk_acl_composition *acl, enum coa_own own,
+                                struct mk_fault *reterr);
 
 #endif

@@ -7,9 +7,9 @@
 /* read_organism.c */
 /** Reads the keys of a table into a value of the service's content, and into its bytes. Both are
  * lent from the reader's arena. */
-int coa_content_read(struct reader *r, const void **ret, struct mk_bytes *ret_bytes,
-                     struct coa_tree *table, const struct coa_service *service,
-                     const struct coa_organism_config *config);
+[[nodiscard]] int coa_content_read(struct reader *r, const void **ret, struct mk_bytes *ret_bytes,
+                                   struct coa_tree *table, const struct coa_service *service,
+                                   const struct coa_organism_config *config);
 /** Lists the surfaces that follow from the content, at most MK_SURFACES_MAX. */
 size_t coa_content_surfaces(struct coa_surface *ret, const struct coa_organism_file *f,
                             struct mk_arena *a);

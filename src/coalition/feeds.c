@@ -4,6 +4,8 @@
  * forms and surfaces itself; the code that runs them is in organisms/. */
 #include "coalition/feeds.h"
 
+#include <internal/assert.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +73,7 @@ static unsigned feeds_pairs(const struct coa_pairs *pairs, struct mk_surface_spe
 {
     const struct mk_type *tick = NULL;
 
-    mk_type_of_layout(NULL, &tick, mk_str_of(COA_PRICE_TICK_LAYOUT), a, NULL);
+    MK_MUST(mk_type_of_layout(NULL, &tick, mk_str_of(COA_PRICE_TICK_LAYOUT), a, NULL));
     for (size_t i = 0; i < pairs->n; i++) {
         struct mk_buf name = {0};
 
@@ -98,7 +100,8 @@ static unsigned feeds_oracle_surfaces(const void *content, struct mk_surface_spe
     unsigned n = feeds_pairs(&c->pairs, ret, a);
 
     ret[n] = (struct mk_surface_spec){.kind = MK_SURFACE_MAP, .name = "latest"};
-    mk_type_of_layout(&ret[n].key, &ret[n].value, mk_str_of(COA_ORACLE_LATEST_LAYOUT), a, NULL);
+    MK_MUST(mk_type_of_layout(&ret[n].key, &ret[n].value, mk_str_of(COA_ORACLE_LATEST_LAYOUT), a,
+                              NULL));
     return n + 1;
 }
 

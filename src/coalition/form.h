@@ -7,8 +7,8 @@
 #include "coalition/reader.h"
 
 /** A table into a value of the form's type. what names it in messages: "[content]". */
-int coa_form_read(struct reader *r, struct coa_tree *table, const struct coa_form *f,
-                  const char *what, void *ret);
+[[nodiscard]] int coa_form_read(struct reader *r, struct coa_tree *table, const struct coa_form *f,
+                                const char *what, void *ret);
 
 /** Must a file state this field? needs: as of a form; otherwise: the field's default, or NULL. */
 bool coa_form_needs(const char *needs, const struct mk_field *f, const void *otherwise);

@@ -15,7 +15,8 @@ void coa_form_put_decimal(struct mk_buf *out, bool negative, mk_u128_d v);
 bool coa_form_is_amount(const struct mk_type *t);
 void coa_form_put_dollars(struct mk_buf *out, uint64_t microusd);
 /** MK_EMALFORMED if the value was probably meant in the other spelling. */
-int coa_form_check_amount(struct reader *r, const struct mk_type *t, const struct coa_tree *n);
+[[nodiscard]] int coa_form_check_amount(struct reader *r, const struct mk_type *t,
+                                        const struct coa_tree *n);
 
 /* A number as sign and size, in and out of the C type of an integer kind. */
 bool coa_form_fits(const struct mk_type *t, bool negative, mk_u128_d v);

@@ -29,9 +29,9 @@ int coa_neutral_take_content(struct coa_organism_file *f);
 struct mk_id coa_neutral_organism_id(const struct coa_organism_file *f);
 /** coa_organism_file_read() with that line. Of the result's ids, only the stable id and the content
  * hash are right, so it must not be bound. */
-int coa_organism_file_read_for_pins(struct coa_organism_file *ret, const char *name,
-                                    struct mk_bytes bytes, struct coa_loader *loader,
-                                    struct mk_fault *reterr);
+[[nodiscard]] int coa_organism_file_read_for_pins(struct coa_organism_file *ret, const char *name,
+                                                  struct mk_bytes bytes, struct coa_loader *loader,
+                                                  struct mk_fault *reterr);
 
 /** Sets f->published to the layouts of a service, which is borrowed, but not to its code. */
 void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s);

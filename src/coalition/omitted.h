@@ -13,7 +13,8 @@ struct coa_omitted {
 };
 
 /** coa_read_json(); omitted may be NULL. */
-int coa_read_json_filled(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
-                         struct coa_omitted *omitted, struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int coa_read_json_filled(void *ret, const struct mk_type *t, const char *what,
+                                       struct mk_str text, struct coa_omitted *omitted,
+                                       struct mk_arena *a, struct mk_fault *reterr);
 
 #endif

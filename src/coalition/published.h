@@ -20,8 +20,8 @@ struct published {
 int coa_published_open(struct published *ret, const char *name, struct mk_bytes *io_bytes,
                        struct coa_loader **io_loader, struct mk_fault *reterr);
 /** MK_EMALFORMED: a handshake states another id under that key than its files give. */
-int coa_published_check(const struct published *p, const char *name, const char *key,
-                        const struct mk_id *id, struct mk_fault *reterr);
+[[nodiscard]] int coa_published_check(const struct published *p, const char *name, const char *key,
+                                      const struct mk_id *id, struct mk_fault *reterr);
 /** The handshake whose files a loader (may be NULL) gives, or NULL. */
 const struct published *coa_published_of(struct coa_loader *l);
 /** What it states as that deployment's ancestry, or nothing. Lent from arena. */

@@ -5,6 +5,8 @@
 #include "base/assert.h"
 #include "coalition/unpinned.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 #define AT(member) offsetof(struct module_input, member)
@@ -155,11 +157,11 @@ static void module_warn_period(struct reader *r, const struct module_input *in, 
     struct mk_reader params = {s->params.p, s->params.n, !mk_str_is(s->scheme, "threshold-bls")};
     uint64_t period_s;
 
-    mk_read_bytes(&params, mk_read_varint(&params));
-    mk_read_bytes(&params, mk_read_varint(&params));
+    mk_read_stated(&params, mk_read_varint(&params));
+    mk_read_stated(&params, mk_read_varint(&params));
     mk_read_varint(&params);
     period_s = mk_read_varint(&params);
-    if (!params.failed && period_s * 1000 != in->randomness.period_ms)
+    if (!params.failed && mk_mul_sat(period_s, 1000) != in->randomness.period_ms)
         coa_reader_warn(r, in->at,
                         "[randomness] source %zu has a period of %llu s, but period_ms is %u", i,
                         (unsigned long long)period_s, in->randomness.period_ms);

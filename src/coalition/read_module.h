@@ -18,8 +18,8 @@ struct module_input {
     struct coa_randomness_content randomness;
 };
 
-int coa_read_module(struct reader *r, const struct coa_tree *n, enum coa_module_kind kind,
-                    struct module_input *ret);
+[[nodiscard]] int coa_read_module(struct reader *r, const struct coa_tree *n,
+                                  enum coa_module_kind kind, struct module_input *ret);
 
 /** The module's body, its content encoded and checked; members is the catalogue of an Atlas. */
 int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_module_kind kind,

@@ -72,17 +72,17 @@ void coa_reader_done(struct reader *r, struct coa_warnings *ret_warnings,
                      struct coa_foreign_issuers *ret_foreign);
 
 /** A TOML table into a struct. what names it in messages: "[atlas]". */
-int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,
-                   const struct field *fields, size_t n_fields, void *ret);
+[[nodiscard]] int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,
+                                 const struct field *fields, size_t n_fields, void *ret);
 /** An array of tables into an array of structs, given from the arena. */
-int coa_read_tables(struct reader *r, const struct coa_tree *n, const char *what, size_t limit,
-                    const struct field *fields, size_t n_fields, size_t size, void **ret,
-                    size_t *ret_n);
+[[nodiscard]] int coa_read_tables(struct reader *r, const struct coa_tree *n, const char *what,
+                                  size_t limit, const struct field *fields, size_t n_fields,
+                                  size_t size, void **ret, size_t *ret_n);
 /** Is the root one of a coalition file, which has an instance_name? Then MK_EMALFORMED, since a
  * file of `wanted` ("organism", "lattice") is expected. */
 int coa_reader_no_coalition(struct reader *r, const struct coa_tree *root, const char *wanted);
 /** The node is of this kind, or an error that says what is expected. */
-int coa_read_expect(struct reader *r, const struct coa_tree *n, enum toml_kind kind);
+[[nodiscard]] int coa_read_expect(struct reader *r, const struct coa_tree *n, enum toml_kind kind);
 
 /* Readers of values; f gives limits. The C type they write is in the comment. */
 typedef int field_read(struct reader *r, const struct coa_tree *n, const struct field *f,
@@ -118,17 +118,17 @@ field_read coa_read_rows;         /* struct { T *v; size_t n; }, by f->rows */
 field_read coa_read_attest;       /* into a struct coa_node_file */
 
 /** An array of texts, each within f's limits; given from the arena. */
-int coa_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
-                   const struct mk_str **ret, size_t *ret_n);
+[[nodiscard]] int coa_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
+                                 const struct mk_str **ret, size_t *ret_n);
 /** size bytes of hex; what says what they are: "an id". */
-int coa_read_digits(struct reader *r, const struct coa_tree *n, const char *what, void *out,
-                    size_t size);
+[[nodiscard]] int coa_read_digits(struct reader *r, const struct coa_tree *n, const char *what,
+                                  void *out, size_t size);
 /** How messages name a node: items of an array have no key. */
 const char *coa_reader_name(const struct coa_tree *n);
 
 /** An array of ids, sorted here, distinct, not empty. */
-int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, struct mk_id **ret,
-                    size_t *ret_n);
+[[nodiscard]] int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit,
+                                  struct mk_id **ret, size_t *ret_n);
 
 /** For a struct mk_trust at that offset. */
 #define TRUST_FIELDS(at)                                                         \
@@ -137,8 +137,9 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
         "trust_since", coa_read_trust, at, false                                 \
     }
 /** Refuses a trust that is stated for an organism whose own file, which its nodes run, has less. */
-int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str path,
-                           const struct mk_trust *stated, const struct coa_notes *own);
+[[nodiscard]] int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str path,
+                                         const struct mk_trust *stated,
+                                         const struct coa_notes *own);
 /** Warns if the organism has a trust that does not cover its service's content. */
 void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
                                 const struct coa_organism_file *f);

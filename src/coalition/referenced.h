@@ -6,8 +6,8 @@
 
 /** Loads and parses the organism file at path (as written in r's file, at `at`). Given:
  * coa_referenced_done. */
-int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
-                        const struct coa_organism_file **ret);
+[[nodiscard]] int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
+                                      const struct coa_organism_file **ret);
 /** Loads io->config into io->organism, and checks it against the reference's stable id and pin.
  * If it cannot be parsed, this warns and sets io->unreadable instead; io->organism is then set only
  * for coa_file_pins(), if the file has what that needs. Neither is set for an

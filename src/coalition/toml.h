@@ -47,12 +47,12 @@ struct coa_tree {
 };
 
 /** The tree; all of it from arena. MK_EMALFORMED with "file:line:column: ...". */
-int coa_toml_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
-                   struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int coa_toml_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
+                                 struct mk_arena *arena, struct mk_fault *reterr);
 
 /** The same of JSON. */
-int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
-                   struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
+                                 struct mk_arena *arena, struct mk_fault *reterr);
 
 /* Parts of both: gives a tree its doc; a key's value, or NULL; a copy of child at the end; child
  * away. */
@@ -65,7 +65,8 @@ void coa_tree_drop(struct coa_tree *t, struct coa_tree *child);
 int coa_toml_scan(const char *file, struct mk_bytes bytes, struct mk_fault *reterr);
 
 /** toml++ itself, for coa_toml_parse. Returns 0, or MK_EMALFORMED with place and description. */
-int coa_toml_parse_scanned(struct coa_tree *ret, struct mk_bytes bytes, struct mk_arena *arena,
-                           struct toml_place *ret_at, struct mk_fault *ret_description);
+[[nodiscard]] int coa_toml_parse_scanned(struct coa_tree *ret, struct mk_bytes bytes,
+                                         struct mk_arena *arena, struct toml_place *ret_at,
+                                         struct mk_fault *ret_description);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 
+#include <internal/checked.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -546,7 +547,7 @@ bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in)
     for (uint64_t n = mk_read_varint(in); n > 0; n--) {
         struct mk_authored_version v = {0};
 
-        if (mk_decode(&v, &mk_authored_version_type, mk_read_bytes(in, mk_read_varint(in)), NULL,
+        if (mk_decode(&v, &mk_authored_version_type, mk_read_stated(in, mk_read_varint(in)), NULL,
                       NULL) != 0 ||
             !authored_is_new(t, &v))
             return false;

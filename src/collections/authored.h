@@ -54,7 +54,7 @@ void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
 
 void mk_authored_snapshot(const struct mk_authored *t, struct mk_buf *out);
 /** t is empty. False: the snapshot is malformed. */
-bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in);
+[[nodiscard]] bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in);
 /** The members' reports, which follow the versions from revision 4 on. */
 void mk_authored_snapshot_archived(const struct mk_authored *t, struct mk_buf *out);
 bool mk_authored_restore_archived(struct mk_authored *t, struct mk_reader *in);

@@ -12,13 +12,13 @@
 bool mk_head_eq(const struct mk_head *a, const struct mk_head *b);
 /** Signs "mosaik.head.v1" || pc(Head). */
 void mk_head_sign(const struct mk_key *key, const struct mk_head *head, struct mk_signature *ret);
-int mk_head_verify(const struct mk_head *head, const struct mk_peer *peer,
-                   const struct mk_signature *sig);
+[[nodiscard]] int mk_head_verify(const struct mk_head *head, const struct mk_peer *peer,
+                                 const struct mk_signature *sig);
 
 /** Distinct, sorted peers of the roster, at least a majority, all signatures good, deployment and
  * epoch those of the roster. MK_ESIGNATURE with what is wrong. */
-int mk_certificate_check(const struct mk_certificate *c, const struct mk_roster *roster,
-                         struct mk_fault *reterr);
+[[nodiscard]] int mk_certificate_check(const struct mk_certificate *c,
+                                       const struct mk_roster *roster, struct mk_fault *reterr);
 
 /** What both majorities sign: "mosaik.roster.v1" || H(pc of the change with both lists empty). */
 void mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change *change);
@@ -26,11 +26,14 @@ void mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change 
 /* --- under a trust (trust.c) ---------------------------------------------------------- */
 
 /** mk_certificate_check() with the quorum of the roster's epoch. */
-int mk_trust_check_certificate(const struct mk_trust *t, const struct mk_certificate *c,
-                               const struct mk_roster *roster, struct mk_fault *reterr);
+[[nodiscard]] int mk_trust_check_certificate(const struct mk_trust *t,
+                                             const struct mk_certificate *c,
+                                             const struct mk_roster *roster,
+                                             struct mk_fault *reterr);
 /** Are so many signatures, which are verified already, a quorum of r? MK_ESIGNATURE. */
-int mk_trust_check_count(const struct mk_trust *t, const struct mk_roster *r, size_t signatures,
-                         const char *what, struct mk_fault *reterr);
+[[nodiscard]] int mk_trust_check_count(const struct mk_trust *t, const struct mk_roster *r,
+                                       size_t signatures, const char *what,
+                                       struct mk_fault *reterr);
 /** What mk_trust_check_change() adds to mk_roster_change_check(). */
 int mk_trust_count_change(struct mk_trust *io, const struct mk_roster_change *change,
                           const struct mk_roster *old, struct mk_fault *reterr);
@@ -57,9 +60,9 @@ void mk_signed_both(const struct mk_certificate *a, const struct mk_certificate 
 /** Two certified heads of one (deployment, epoch, surface, index) with different commit or state.
  * When both are valid certificates: MK_ECONFLICT, and the peers that signed both, sorted, in
  * *ret (lent from arena). 0 when there is no conflict. */
-int mk_conflict_check(const struct mk_certificate *a, const struct mk_certificate *b,
-                      const struct mk_roster *roster, struct mk_peers *ret_guilty,
-                      struct mk_arena *arena);
+[[nodiscard]] int mk_conflict_check(const struct mk_certificate *a, const struct mk_certificate *b,
+                                    const struct mk_roster *roster, struct mk_peers *ret_guilty,
+                                    struct mk_arena *arena);
 
 /* --- a reader's memory ----------------------------------------------------------------- */
 
@@ -120,7 +123,7 @@ bool mk_reader_conflict(const struct mk_reader_memory *m, const struct mk_certif
                         const struct mk_certificate **b, struct mk_peers *ret_guilty);
 
 void mk_reader_memory_encode(const struct mk_reader_memory *m, struct mk_buf *out);
-int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
-                            struct mk_fault *reterr);
+[[nodiscard]] int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
+                                          struct mk_fault *reterr);
 
 #endif

@@ -75,8 +75,8 @@ MK_STRUCT_DECLARE(mk_dossier, MK_DOSSIER_TABLE)
 
 void mk_dossier_encode(struct mk_buf *out, const struct mk_dossier *d);
 /** Lent from file and arena. MK_EMALFORMED. */
-int mk_dossier_decode(struct mk_dossier *ret, struct mk_bytes file, struct mk_arena *arena,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_dossier_decode(struct mk_dossier *ret, struct mk_bytes file,
+                                    struct mk_arena *arena, struct mk_fault *reterr);
 /** The hash of its statements. */
 struct mk_id mk_dossier_id(const struct mk_dossier *d);
 

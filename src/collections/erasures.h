@@ -44,6 +44,6 @@ bool mk_erasures_find(const struct mk_erasures *e, size_t *ret_n, const struct m
 
 void mk_erasures_snapshot(const struct mk_erasures *e, struct mk_buf *out);
 /** Replaces what e holds. false: the bytes are malformed. */
-bool mk_erasures_restore(struct mk_erasures *e, struct mk_reader *in);
+[[nodiscard]] bool mk_erasures_restore(struct mk_erasures *e, struct mk_reader *in);
 
 #endif

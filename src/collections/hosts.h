@@ -26,8 +26,8 @@ bool mk_reader_has_present_head(const struct mk_reader_memory *m);
 bool mk_reader_has_head(const struct mk_reader_memory *m);
 /** Checks a certificate's signatures, and that it lies within its epoch. Changes nothing.
  * MK_ESIGNATURE; MK_ENOTFOUND: its epoch is not known yet. */
-int mk_reader_check(const struct mk_reader_memory *m, const struct mk_certificate *c,
-                    struct mk_fault *reterr);
+[[nodiscard]] int mk_reader_check(const struct mk_reader_memory *m, const struct mk_certificate *c,
+                                  struct mk_fault *reterr);
 
 /** Copies the first MK_ROSTER_MAX of them. */
 struct mk_reader_hosts mk_reader_hosts_of(struct mk_peers peers);

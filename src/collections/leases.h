@@ -90,8 +90,8 @@ void mk_leases_follow(struct mk_leases *t, unsigned surface, const struct mk_sta
 
 /** Deterministic bytes, none without leases; and back, whatever t held. MK_EMALFORMED. */
 void mk_leases_snapshot(const struct mk_leases *t, struct mk_buf *out);
-int mk_leases_restore(struct mk_leases *t, unsigned n_surfaces, struct mk_bytes snapshot,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_leases_restore(struct mk_leases *t, unsigned n_surfaces,
+                                    struct mk_bytes snapshot, struct mk_fault *reterr);
 
 /* lease_clock.c */
 void mk_leases_renew(struct mk_leases *t, struct mk_lease_record *l,

@@ -96,10 +96,11 @@ static inline unsigned ordered_side_of(const struct branch *b, size_t *io_positi
 
 /** NULL: the key is absent. */
 const struct leaf *mk_ordered_find(const struct mk_trie *t, struct mk_bytes key);
-bool mk_ordered_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
-                      struct mk_trie_entry e);
-bool mk_ordered_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_id *path,
-                       struct mk_bytes key, struct mk_bytes value);
+[[nodiscard]] bool mk_ordered_store(struct mk_trie *t, const struct mk_id *path,
+                                    struct mk_bytes key, struct mk_trie_entry e);
+[[nodiscard]] bool mk_ordered_append(struct mk_trie *t, struct mk_trie_edge *e,
+                                     const struct mk_id *path, struct mk_bytes key,
+                                     struct mk_bytes value);
 bool mk_ordered_remove(struct mk_trie *t, struct mk_bytes key);
 /** How many sort keys are below `bound`; with or_equal, also one that equals it. */
 size_t mk_ordered_rank(const struct mk_trie *t, struct mk_bytes bound, bool or_equal);

@@ -44,12 +44,12 @@ bool mk_log_point_eq(const struct mk_log_point *a, const struct mk_log_point *b)
 /** Signs "mosaik.seal.v1" || pc(LogPoint). */
 void mk_log_point_sign(const struct mk_key *key, const struct mk_log_point *p,
                        struct mk_signature *ret);
-int mk_log_point_verify(const struct mk_log_point *p, const struct mk_peer *peer,
-                        const struct mk_signature *s);
+[[nodiscard]] int mk_log_point_verify(const struct mk_log_point *p, const struct mk_peer *peer,
+                                      const struct mk_signature *s);
 /** Of that roster's deployment and epoch, with good seals by a quorum of its peers and by nobody
  * else. trust may be NULL. MK_ESIGNATURE with what is wrong. */
-int mk_sealed_check(const struct mk_sealed *s, const struct mk_roster *roster,
-                    const struct mk_trust *trust, struct mk_fault *reterr);
+[[nodiscard]] int mk_sealed_check(const struct mk_sealed *s, const struct mk_roster *roster,
+                                  const struct mk_trust *trust, struct mk_fault *reterr);
 
 /** The surface id under which a roster change lists the last point of the epoch that it ends. */
 struct mk_id mk_log_surface(void);

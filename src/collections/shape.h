@@ -12,7 +12,8 @@ int mk_shape_apply(struct mk_surface *s, const struct mk_op *op, bool *ret_chang
 int mk_shape_commit(struct mk_stage *st, const struct mk_op *op);
 
 /** For several ops in one commit. Does the surface take this one? MK_EREFUSED, MK_ERETIRED. */
-int mk_shape_check(const struct mk_surface *s, const struct mk_op *op, struct mk_fault *reterr);
+[[nodiscard]] int mk_shape_check(const struct mk_surface *s, const struct mk_op *op,
+                                 struct mk_fault *reterr);
 /** Does a checked and well-formed op on the stage. MK_EREFUSED: the stage must be undone. */
 int mk_shape_stage(struct mk_stage *st, const struct mk_op *op);
 

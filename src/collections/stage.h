@@ -53,7 +53,7 @@ void mk_stage_remove(struct mk_stage *st, struct mk_bytes key);
 void mk_stage_clear(struct mk_stage *st);
 /** The items' bytes are borrowed until the commit. MK_EREFUSED: more than MK_OP_APPEND_MAX in all.
  */
-int mk_stage_append(struct mk_stage *st, const struct mk_op_values *items);
+[[nodiscard]] int mk_stage_append(struct mk_stage *st, const struct mk_op_values *items);
 /** NULL: the key was not touched since the last clear. Lent until the next change. */
 struct mk_touched *mk_stage_find(const struct mk_stage *st, struct mk_bytes key);
 

@@ -57,7 +57,8 @@ static const struct mk_type *surface_copy_type(const struct mk_type *t, struct m
     if (t == NULL || t->token != NULL)
         return t;
     mk_layout(&layout, t);
-    mk_type_of_layout(NULL, &copy, mk_buf_str(&layout), a, NULL);
+    /* A type that its layout cannot express is used as it is. */
+    (void)mk_type_of_layout(NULL, &copy, mk_buf_str(&layout), a, NULL);
     mk_buf_done(&layout);
     return copy;
 }

@@ -116,7 +116,8 @@ struct mk_surface *mk_surfaces_find(struct mk_surfaces *s, const struct mk_id *i
 int mk_map_apply(struct mk_trie *t, const struct mk_map_op *op, bool *ret_changed);
 
 /** Can the surface store this key? An ordered map returns the errors of mk_sort_key_of(). */
-int mk_surface_check_key(const struct mk_surface *s, struct mk_bytes key, struct mk_fault *reterr);
+[[nodiscard]] int mk_surface_check_key(const struct mk_surface *s, struct mk_bytes key,
+                                       struct mk_fault *reterr);
 
 /** One commit on a stream or, with the op already applied to the map, on a map. */
 void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct mk_bytes payload);
@@ -170,7 +171,8 @@ struct mk_id mk_marker_digest(void);
 /** Deterministic bytes of all surfaces (maps in the order of H(key), histories), and back into
  * initialised empty ones. Strict; MK_EMALFORMED. */
 void mk_surfaces_snapshot(struct mk_surfaces *s, struct mk_buf *out);
-int mk_surfaces_restore(struct mk_surfaces *s, struct mk_bytes snapshot, struct mk_fault *reterr);
+[[nodiscard]] int mk_surfaces_restore(struct mk_surfaces *s, struct mk_bytes snapshot,
+                                      struct mk_fault *reterr);
 
 /** The same in pieces. Freezing costs O(surfaces + retained commits), whatever the maps hold; the
  * surfaces may change at once, and the frozen ones be read on another thread. */
@@ -179,7 +181,8 @@ struct mk_surfaces_frozen *mk_surfaces_freeze(struct mk_surfaces *s);
 /** The same, as they were before a retirement marker, and with no head signed yet. */
 struct mk_surfaces_frozen *mk_surfaces_freeze_unmarked(struct mk_surfaces *s);
 /** Appends the next bytes to out until it holds `full` at least. false: that was the last. */
-bool mk_surfaces_frozen_read(struct mk_surfaces_frozen *f, struct mk_buf *out, size_t full);
+[[nodiscard]] bool mk_surfaces_frozen_read(struct mk_surfaces_frozen *f, struct mk_buf *out,
+                                           size_t full);
 /** Before s is freed. NULL is fine. */
 void mk_surfaces_thaw(struct mk_surfaces_frozen *f);
 

@@ -82,8 +82,9 @@ struct mk_trie_edge {
 };
 /** Adds a leaf behind all others, without a walk from the root. Copies. path is H(key). false: the
  * key does not come after the last one, or has no sort key; nothing is done. */
-bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_id *path,
-                    struct mk_bytes key, struct mk_bytes value);
+[[nodiscard]] bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e,
+                                  const struct mk_id *path, struct mk_bytes key,
+                                  struct mk_bytes value);
 /** Sets the version of the leaf that was appended last. */
 void mk_trie_edge_version(struct mk_trie_edge *e, uint64_t version);
 /** Hashes what can be hashed already, so that the root is quick at the end; e stays good. */
@@ -148,11 +149,12 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
                    struct mk_arena *arena);
 /** Checks a proof against a certified root. value NULL claims absence. 0 or MK_ESIGNATURE
  * ("the proof does not add up to the certified root"). */
-int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key, const struct mk_bytes *value,
-                       const struct mk_map_proof *proof, struct mk_fault *reterr);
+[[nodiscard]] int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key,
+                                     const struct mk_bytes *value, const struct mk_map_proof *proof,
+                                     struct mk_fault *reterr);
 /** The same for any keyed surface; order is mk_surface_order() of it. */
-int mk_entry_proof_check(const struct mk_id *root, const struct mk_type *order, struct mk_bytes key,
-                         const struct mk_bytes *value, const struct mk_map_proof *proof,
-                         struct mk_fault *reterr);
+[[nodiscard]] int mk_entry_proof_check(const struct mk_id *root, const struct mk_type *order,
+                                       struct mk_bytes key, const struct mk_bytes *value,
+                                       const struct mk_map_proof *proof, struct mk_fault *reterr);
 
 #endif

@@ -87,12 +87,12 @@ struct mk_configuration {
 const struct mk_server *mk_configuration_find(const struct mk_configuration *c, uint64_t id);
 unsigned mk_configuration_voters(const struct mk_configuration *c);
 /** Sorts c. MK_EINVALID: an id is 0 or twice there, no voter, too many. */
-int mk_configuration_check(struct mk_configuration *c);
+[[nodiscard]] int mk_configuration_check(struct mk_configuration *c);
 /** The bytes of a CHANGE entry; index 1 of each log is one (spec/committees.md,
  * "Founding"). c must have been checked. */
 void mk_configuration_encode(const struct mk_configuration *c, struct mk_buf *out);
 /** Strict. MK_EMALFORMED. */
-int mk_configuration_decode(struct mk_configuration *ret, struct mk_bytes b);
+[[nodiscard]] int mk_configuration_decode(struct mk_configuration *ret, struct mk_bytes b);
 
 /** What a snapshot stands for: the log up to index. */
 struct mk_snapshot_meta {
@@ -108,7 +108,7 @@ struct mk_snapshot_meta {
 /** For the store's snapshot record. */
 void mk_snapshot_meta_encode(const struct mk_snapshot_meta *m, struct mk_buf *out);
 /** Strict. MK_EMALFORMED. */
-int mk_snapshot_meta_decode(struct mk_snapshot_meta *ret, struct mk_bytes b);
+[[nodiscard]] int mk_snapshot_meta_decode(struct mk_snapshot_meta *ret, struct mk_bytes b);
 
 /* --- the object -------------------------------------------------------------------- */
 
@@ -233,13 +233,14 @@ int mk_consensus_force(struct mk_consensus *c, uint64_t now_ms);
  * has applied fx.read_index. Lost when the role changes. MK_ENOTLEADER.
  *
  * Calls of one turn share a round of messages; no disk is involved. */
-int mk_consensus_read(struct mk_consensus *c, uint64_t *ret_ticket, uint64_t now_ms);
+[[nodiscard]] int mk_consensus_read(struct mk_consensus *c, uint64_t *ret_ticket, uint64_t now_ms);
 /** The same, under a leader's lease where there is one: then *ret_ticket is 0, and the machine
  * may answer once it has applied mk_consensus_commit(); now_ms must be the clock's present time,
  * not that of the turn. It rests on the drift of clocks being bounded: lease.c. Without
  * a lease (none was asked for lately, or options.lease_ms is 0) it is mk_consensus_read(), and
  * asks for one. */
-int mk_consensus_read_leased(struct mk_consensus *c, uint64_t *ret_ticket, uint64_t now_ms);
+[[nodiscard]] int mk_consensus_read_leased(struct mk_consensus *c, uint64_t *ret_ticket,
+                                           uint64_t now_ms);
 
 /* --- quiet -------------------------------------------------------------------------- */
 /* A group with nothing to do needs no heartbeats: see quiet.c. The owner asks for it when

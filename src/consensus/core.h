@@ -171,7 +171,7 @@ int mk_core_configuration_committed(struct mk_consensus *c, uint64_t index);
 bool mk_core_cured(const struct mk_consensus *c, enum mk_cure cure);
 int mk_core_dead(struct mk_consensus *c);
 /** True unless the mirror and the core differ; for tests and after dangerous steps. */
-bool mk_core_check(const struct mk_consensus *c);
+[[nodiscard]] bool mk_core_check(const struct mk_consensus *c);
 
 /** An array for the core with one token of memory that stands for all bytes; the
  * configurations in it are encoded for libraft. Freed with mk_core_entries_done(),

@@ -69,7 +69,7 @@ void mk_message_encode(const struct mk_message *m, const struct mk_log *log, str
 /** Strict; *ret owns entries and snapshot afterwards: mk_message_done(). Every term is
  * in 1..NUMBER_MAX, entries' terms do not go down and do not exceed the message's.
  * MK_EMALFORMED. */
-int mk_message_decode(struct mk_message *ret, struct mk_bytes b);
+[[nodiscard]] int mk_message_decode(struct mk_message *ret, struct mk_bytes b);
 void mk_message_done(struct mk_message *m);
 
 #endif /* CONSENSUS_WIRE_H */

@@ -24,8 +24,8 @@ size_t mk_curve_len(enum mk_curve c);
  *
  * 0; MK_EINVALID: key is no such point; MK_ESIGNATURE: anything else that is
  * wrong (a length, r or s outside 1..n-1, the equation). */
-int mk_ecdsa_verify(enum mk_curve c, struct mk_bytes key, struct mk_bytes message,
-                    struct mk_bytes signature);
+[[nodiscard]] int mk_ecdsa_verify(enum mk_curve c, struct mk_bytes key, struct mk_bytes message,
+                                  struct mk_bytes signature);
 
 /** The compressed form (1 + mk_curve_len() bytes) of a point given by both coordinates, each of
  * mk_curve_len() bytes. MK_EINVALID: they are no point of the curve. */

@@ -13,7 +13,7 @@ size_t mk_sha_len(enum mk_sha h); /* 32, 48, 64 */
 void mk_hmac(enum mk_sha h, struct mk_bytes key, struct mk_bytes message,
              uint8_t out[MK_SHA_LEN_MAX]);
 /** In constant time; a mac of another length does not verify. */
-bool mk_hmac_check(enum mk_sha h, struct mk_bytes key, struct mk_bytes message,
-                   struct mk_bytes mac);
+[[nodiscard]] bool mk_hmac_check(enum mk_sha h, struct mk_bytes key, struct mk_bytes message,
+                                 struct mk_bytes mac);
 
 #endif

@@ -64,7 +64,8 @@ bool mk_dns_question(struct mk_dns_reader *r, struct mk_dns_question *ret);
 bool mk_dns_record(struct mk_dns_reader *r, struct mk_dns_record *ret);
 /** A name at a place in the message; *at moves behind it. MK_EMALFORMED: over its end, a label of a
  * kind that there is not, a pointer that does not lead back, too long. */
-int mk_dns_read_name(const struct mk_dns_reader *r, size_t *at, struct mk_dns_name *ret);
+[[nodiscard]] int mk_dns_read_name(const struct mk_dns_reader *r, size_t *at,
+                                   struct mk_dns_name *ret);
 
 void mk_dns_put_header(struct mk_buf *out, unsigned flags, unsigned questions, unsigned answers,
                        unsigned additional);

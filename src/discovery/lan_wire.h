@@ -36,7 +36,7 @@ struct mk_lan_said {
 };
 /** Reads a message: what of it is of our service; foreign services are passed over. Peers beyond
  * the limit are left out. MK_EMALFORMED, MK_ELIMIT. */
-int mk_lan_read(struct mk_lan_said *ret, struct mk_bytes message);
+[[nodiscard]] int mk_lan_read(struct mk_lan_said *ret, struct mk_bytes message);
 /** "Who is there?", with those that are known and need not answer. */
 void mk_lan_put_question(struct mk_buf *out, const struct mk_peer *known, unsigned n_known);
 /** Sets port and address from "host:port" where it says one that others can use: a name, 0.0.0.0

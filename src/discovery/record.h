@@ -40,16 +40,17 @@ struct mk_record_head {
 size_t mk_record_max(enum mk_record_kind kind); /* bytes */
 /** Reads and checks everything but the signature. MK_ELIMIT: too long; MK_EINVALID:
  * another network; MK_EMALFORMED. */
-int mk_record_read(struct mk_record_head *ret, enum mk_record_kind kind, struct mk_bytes bytes,
-                   const struct mk_id *network, struct mk_fault *reterr);
+[[nodiscard]] int mk_record_read(struct mk_record_head *ret, enum mk_record_kind kind,
+                                 struct mk_bytes bytes, const struct mk_id *network,
+                                 struct mk_fault *reterr);
 /** The one signature of bytes that mk_record_read accepted (a roster's: mk_issuer_book_verify).
  * 0 or MK_ESIGNATURE. */
-int mk_record_verify(const struct mk_record_head *head, struct mk_bytes bytes);
+[[nodiscard]] int mk_record_verify(const struct mk_record_head *head, struct mk_bytes bytes);
 
 /** Signs e (its signature is set) and appends it to out. */
 void mk_record_sign_entry(struct mk_peer_entry *e, const struct mk_key *key, struct mk_buf *out);
 
 /** Is that an address of an entry: printable, "host:port" by its shape? */
-bool mk_record_address_valid(struct mk_str address);
+[[nodiscard]] bool mk_record_address_valid(struct mk_str address);
 
 #endif /* DISCOVERY_RECORD_H */

@@ -20,7 +20,7 @@ int mk_address_hex_digit(char c); /* its value, or -1 */
 struct mk_ip {
     uint8_t b[16];
 };
-bool mk_ip_parse(struct mk_ip *ret, struct mk_str text);
+[[nodiscard]] bool mk_ip_parse(struct mk_ip *ret, struct mk_str text);
 bool mk_ip_is_v4(const struct mk_ip *ip);
 /** Do their first bits, of 128, agree? */
 bool mk_ip_in(const struct mk_ip *ip, const struct mk_ip *network, unsigned bits);

@@ -26,8 +26,8 @@ void mk_box_put(struct mk_env *e, struct mk_buf *out, struct mk_bytes place,
                 struct mk_bytes content);
 /** Appends its content. MK_ECORRUPT, and out is as it was: this is no box for that key and place.
  */
-int mk_box_open(const struct mk_env *e, struct mk_buf *out, struct mk_bytes place,
-                struct mk_bytes box);
+[[nodiscard]] int mk_box_open(const struct mk_env *e, struct mk_buf *out, struct mk_bytes place,
+                              struct mk_bytes box);
 
 /** Appends the encrypted form of a whole file. e must encrypt. */
 void mk_cipher_put_file(struct mk_env *e, struct mk_buf *out, const char *path,
@@ -36,12 +36,13 @@ void mk_cipher_put_file(struct mk_env *e, struct mk_buf *out, const char *path,
 bool mk_cipher_is_file(struct mk_bytes file);
 /** Appends the content of a whole file. e must encrypt. MK_EINVALID: it is not encrypted, or has
  * another key; MK_ECORRUPT. reterr names the path. */
-int mk_cipher_open_file(const struct mk_env *e, struct mk_buf *out, const char *path,
-                        struct mk_bytes file, struct mk_fault *reterr);
+[[nodiscard]] int mk_cipher_open_file(const struct mk_env *e, struct mk_buf *out, const char *path,
+                                      struct mk_bytes file, struct mk_fault *reterr);
 
 /** mk_file_load() and mk_file_store() go through the calls above if e encrypts. These never do:
  * they are for files that are also written in place, and protect their parts themselves. */
-int mk_file_load_raw(struct mk_env *e, const char *path, size_t max, struct mk_buf *out);
-int mk_file_store_raw(struct mk_env *e, const char *path, struct mk_bytes content);
+[[nodiscard]] int mk_file_load_raw(struct mk_env *e, const char *path, size_t max,
+                                   struct mk_buf *out);
+[[nodiscard]] int mk_file_store_raw(struct mk_env *e, const char *path, struct mk_bytes content);
 
 #endif

@@ -78,18 +78,18 @@ int mk_file_open(struct mk_env *e, struct mk_file **ret, const char *path, enum 
 void mk_file_close(struct mk_file *f); /* no request may be in flight */
 int mk_file_size(struct mk_file *f, uint64_t *ret);
 /** Reads exactly n bytes, or as many as there are before the end: *ret_n. */
-int mk_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t *ret_n);
-int mk_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off);
+[[nodiscard]] int mk_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t *ret_n);
+[[nodiscard]] int mk_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off);
 int mk_file_truncate(struct mk_file *f, uint64_t size);
-int mk_file_sync(struct mk_file *f); /* fdatasync, blocks: opening only */
+[[nodiscard]] int mk_file_sync(struct mk_file *f); /* fdatasync, blocks: opening only */
 /** What is read and written in large pieces from now on is not soon needed again: it need not go
  * through the system's cache. At most one read at a time. */
 void mk_file_bulk(struct mk_file *f);
 int mk_rename(struct mk_env *e, const char *from, const char *to); /* replaces */
 int mk_unlink(struct mk_env *e, const char *path);
-int mk_mkdir(struct mk_env *e, const char *path);    /* 0 when it is there already; lasts
-                                                      * once its parent is synced */
-int mk_dir_sync(struct mk_env *e, const char *path); /* "" is the env's directory */
+int mk_mkdir(struct mk_env *e, const char *path); /* 0 when it is there already; lasts
+                                                   * once its parent is synced */
+[[nodiscard]] int mk_dir_sync(struct mk_env *e, const char *path); /* "" is the env's directory */
 /** Calls cb for each entry, sorted by name. */
 int mk_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                 void *arg);
@@ -103,9 +103,9 @@ void mk_env_node_end(struct mk_env *e);
 bool mk_env_has_node(const struct mk_env *e);
 
 /** Reads a whole file of at most max bytes into out; MK_ELIMIT above. */
-int mk_file_load(struct mk_env *e, const char *path, size_t max, struct mk_buf *out);
+[[nodiscard]] int mk_file_load(struct mk_env *e, const char *path, size_t max, struct mk_buf *out);
 /** Replaces path durably: temporary file, write, sync, rename, directory sync (blocks). */
-int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content);
+[[nodiscard]] int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content);
 
 /** Write, then make durable (pwrite + fdatasync), off the loop.
  *

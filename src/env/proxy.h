@@ -22,7 +22,7 @@ struct mk_proxy {
 };
 
 /** As mk_loop_set_proxy() takes it; without a scheme it is HTTP. MK_EINVALID. */
-int mk_proxy_parse(struct mk_proxy *ret, const char *url, struct mk_fault *reterr);
+[[nodiscard]] int mk_proxy_parse(struct mk_proxy *ret, const char *url, struct mk_fault *reterr);
 /** Is that host dialed directly? no_proxy lists "*", domains, addresses and networks, each perhaps
  * with a port, between commas or spaces. */
 bool mk_proxy_bypasses(struct mk_str no_proxy, const char *host, uint16_t port);

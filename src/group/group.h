@@ -255,7 +255,7 @@ struct mk_proposal; /* wire.h: the next roster, signed by the operator or by a m
  * epoch is the present one); MK_EREFUSED, MK_EMALFORMED with the rule; MK_ENOTLEADER: later. */
 int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr);
 /** Is it authorised, and does it continue the present roster? */
-bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal *p);
+[[nodiscard]] bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal *p);
 /** Leadership goes to a peer that votes (NULL: a suitable one); a follower passes it on. 0: on its
  * way; MK_ENOTLEADER; MK_ENOTFOUND: no such voter. */
 int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
@@ -436,7 +436,7 @@ unsigned mk_group_has_estranged(const struct mk_group *g);
 /** Commits a Check: each member takes the hash of its state at that entry. 0: on its way;
  * MK_ENOTSUP: the group works at an earlier protocol, reterr says whom it waits for;
  * MK_ENOTLEADER. */
-int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr);
+[[nodiscard]] int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr);
 struct mk_group_check {
     uint64_t index, nonce; /* the entry, and the number it was asked for under */
     struct mk_id hash;

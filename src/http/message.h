@@ -25,7 +25,7 @@ struct mk_http_framing {
     bool streamed, chunked, close;
 };
 /** Whether status and fields can be written. */
-bool mk_http_answer_is_valid(const struct mk_http_message *m);
+[[nodiscard]] bool mk_http_answer_is_valid(const struct mk_http_message *m);
 /** Appends a 101. MK_EINVALID. */
 int mk_http_put_upgrade(struct mk_buf *out, const struct mk_http_field *fields, size_t n_fields);
 /** Appends the head of a valid answer. */

@@ -22,7 +22,8 @@ struct mk_http_parser *mk_http_parser_new(enum mk_http_expect expect, size_t bod
 void mk_http_parser_free(struct mk_http_parser *p);
 /** Takes bytes from the front of in: all, or up to the end of the message. MK_EMALFORMED;
  * MK_ELIMIT: of the body with has_head, else of the head. After an error p is not fed again. */
-int mk_http_parse(struct mk_http_parser *p, struct mk_bytes *in, struct mk_fault *reterr);
+[[nodiscard]] int mk_http_parse(struct mk_http_parser *p, struct mk_bytes *in,
+                                struct mk_fault *reterr);
 /** The bytes of memory that it holds; 0 for NULL. */
 size_t mk_http_parser_size(struct mk_http_parser *p);
 /** The connection ended cleanly, which completes an answer that has no length. */

@@ -21,12 +21,13 @@ void mk_tls_client_free(struct mk_tls_client *t); /* NULL is fine */
 
 /** Takes bytes of the server (none, to begin) and appends what they decrypt to, also where it
  * fails. MK_ECLOSED: the server ended the session properly; MK_EIDENTITY; MK_EPROTOCOL. */
-int mk_tls_client_read(struct mk_tls_client *t, struct mk_buf *plain, struct mk_bytes wire,
-                       struct mk_fault *reterr);
+[[nodiscard]] int mk_tls_client_read(struct mk_tls_client *t, struct mk_buf *plain,
+                                     struct mk_bytes wire, struct mk_fault *reterr);
 /** The handshake is through, and the server is believed. */
 bool mk_tls_client_ready(const struct mk_tls_client *t);
 /** Encrypts plain (empty unless ready) and appends all that is to be sent. MK_ECLOSED. */
-int mk_tls_client_write(struct mk_tls_client *t, struct mk_buf *wire, struct mk_bytes plain);
+[[nodiscard]] int mk_tls_client_write(struct mk_tls_client *t, struct mk_buf *wire,
+                                      struct mk_bytes plain);
 /** Ends the session; the next write brings the notice. */
 void mk_tls_client_shutdown(struct mk_tls_client *t);
 

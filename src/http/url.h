@@ -14,6 +14,6 @@ struct mk_url {
 };
 
 /** MK_EINVALID; the reason does not quote the text, which may hold credentials. */
-int mk_url_parse(struct mk_url *ret, const char *text, struct mk_fault *reterr);
+[[nodiscard]] int mk_url_parse(struct mk_url *ret, const char *text, struct mk_fault *reterr);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "http/tls_client.h"
 #include "http/ws_stream.h"
+#include <internal/assert.h>
 #include <internal/reach.h>
 #include <internal/websocket.h>
 #include <internal/cause.h>
@@ -293,7 +294,7 @@ int mk_ws_connect(struct mk_env *e, struct mk_connect *c, const char *url)
     w = mk_alloc(sizeof *w);
     w->sock = (struct mk_sock){.env = e, .impl = w, .ops = &ws_ops};
     snprintf(w->remote, sizeof w->remote, "%s", url);
-    mk_url_parse(&w->url, w->remote, NULL);
+    MK_MUST(mk_url_parse(&w->url, w->remote, NULL));
     w->request = c;
     w->roots = (struct mk_work){.run = ws_load_roots, .done = ws_roots_loaded_cb};
     w->connect.cb = ws_connected_cb;

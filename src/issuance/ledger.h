@@ -23,8 +23,8 @@ struct mk_ledger {
 unsigned mk_ledger_shard_of(const struct mk_peer *bearer);
 /** A shard's records that have not expired by now_s; lent until the next call. MK_ECORRUPT, MK_EIO.
  */
-int mk_ledger_read(struct mk_ledger *l, struct mk_issued_list *ret, unsigned shard, uint64_t now_s,
-                   struct mk_fault *reterr);
+[[nodiscard]] int mk_ledger_read(struct mk_ledger *l, struct mk_issued_list *ret, unsigned shard,
+                                 uint64_t now_s, struct mk_fault *reterr);
 /** Records tickets of one bearer; the same again is fine. After 0, note's callback says when the
  * record is durable. MK_EREFUSED: a limit is reached, or another ticket has that jti. */
 int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_issued *tickets,

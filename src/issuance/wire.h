@@ -83,9 +83,9 @@ struct mk_b16 mk_issuer_jti(const struct mk_peer *sub, const struct mk_b16 *nonc
 
 /** Verifies pc(SignedRevocations) of this root, of any age. No bytes give an empty list of version
  * 0. Lent from arena. */
-int mk_issuer_read_list(struct mk_network *n, struct mk_ticket_revocations *ret,
-                        const struct mk_id *root, struct mk_bytes list, struct mk_arena *arena,
-                        struct mk_fault *reterr);
+[[nodiscard]] int mk_issuer_read_list(struct mk_network *n, struct mk_ticket_revocations *ret,
+                                      const struct mk_id *root, struct mk_bytes list,
+                                      struct mk_arena *arena, struct mk_fault *reterr);
 /** Appends pc(TicketRevocations): the tickets of base and of x->added, sorted. */
 void mk_issuer_next_list(struct mk_buf *out, const struct mk_ticket_revocations *base,
                          uint64_t epoch, const struct mk_issuer_extend *x);

@@ -82,7 +82,8 @@ int mk_block_point_cmp(struct mk_block_point a, struct mk_block_point b);
 void mk_block_put(struct mk_buf *out, const struct mk_journal_block *b);
 size_t mk_block_size(const struct mk_journal_block *b);
 /** Decodes the head, and verifies nothing. Lent from bytes and the arena. MK_EMALFORMED. */
-int mk_block_open(struct mk_journal_block *ret, struct mk_bytes bytes, struct mk_arena *arena);
+[[nodiscard]] int mk_block_open(struct mk_journal_block *ret, struct mk_bytes bytes,
+                                struct mk_arena *arena);
 struct mk_block_point mk_block_start(const struct mk_block_head *h);
 void mk_block_before(struct mk_chain_ends *ret, const struct mk_block_head *h);
 /** By its certificates. */

@@ -44,7 +44,7 @@ bool mk_place_precedes(struct mk_committees all, struct mk_journal_place a,
 struct mk_cursor mk_cursor_at(const struct mk_id *deployment, struct mk_block_point point,
                               const struct mk_chain_ends *ends);
 void mk_cursor_print(char ret[MK_JOURNAL_CURSOR_MAX], const struct mk_cursor *c);
-bool mk_cursor_parse(struct mk_cursor *ret, struct mk_str text);
+[[nodiscard]] bool mk_cursor_parse(struct mk_cursor *ret, struct mk_str text);
 
 /** Zero it, and set the fields up to `until`. End with mk_check_done(). */
 struct mk_journal_check {
@@ -72,7 +72,8 @@ uint64_t mk_check_gap(const struct mk_journal_check *c, const struct mk_block_he
  * out and the cursor are unchanged.
  *   MK_EMALFORMED, MK_ESIGNATURE  the block is false.
  *   MK_ECONFLICT                  it is of another history than the cursor. */
-int mk_check_block(struct mk_journal_check *c, struct mk_buf *out, const struct mk_journal_block *b,
-                   struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int mk_check_block(struct mk_journal_check *c, struct mk_buf *out,
+                                 const struct mk_journal_block *b, struct mk_arena *arena,
+                                 struct mk_fault *reterr);
 
 #endif

@@ -379,6 +379,7 @@ static int journal_recover(struct mk_journal *j, const struct mk_segment_index *
     rv = mk_file_sync(f);
     mk_file_close(f);
     mk_segment_index_put(j->env, &index, x);
+    /* A segment can be read without its index. */
     if (rv == 0)
         (void)mk_file_store_raw(j->env, journal_path(j, &x->segment, "idx").text,
                                 mk_buf_bytes(&index));

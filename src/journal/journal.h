@@ -13,15 +13,16 @@ struct mk_journal;
 
 /** Lists the folder, and closes a segment that a crash has left open. With `read_only` it changes
  * nothing. Blocks. A folder that does not exist is an empty journal. MK_EIO. */
-int mk_journal_load(struct mk_env *e, struct mk_journal **ret, const struct mk_journal_path *folder,
-                    bool read_only);
+[[nodiscard]] int mk_journal_load(struct mk_env *e, struct mk_journal **ret,
+                                  const struct mk_journal_path *folder, bool read_only);
 /** Flushes first. NULL is fine. */
 void mk_journal_free(struct mk_journal *j);
 const struct mk_journal_path *mk_journal_folder_of(const struct mk_journal *j);
 
 /** reserve: the free disk space that must remain. 0, or why the block is lost: MK_ENOSPACE;
  * MK_EFULL: the disk is too slow, or memory is short; MK_EIO. */
-int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, uint64_t reserve);
+[[nodiscard]] int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b,
+                                    uint64_t reserve);
 /** Begins to write what was appended, instead of gathering more. */
 void mk_journal_hurry(struct mk_journal *j);
 /** Blocks until all of it is durable, or lost. */
@@ -44,9 +45,10 @@ const struct mk_segment_index *mk_journal_open_index(const struct mk_journal *j)
 int mk_journal_last_block(const struct mk_journal *j, struct mk_buf *out);
 
 /** Durably replaces a small file beside the segments, and reads it. They block. */
-int mk_journal_store_file(struct mk_journal *j, const char *name, struct mk_bytes content);
-int mk_journal_load_file(struct mk_env *e, const struct mk_journal_path *folder, const char *name,
-                         struct mk_buf *out);
+[[nodiscard]] int mk_journal_store_file(struct mk_journal *j, const char *name,
+                                        struct mk_bytes content);
+[[nodiscard]] int mk_journal_load_file(struct mk_env *e, const struct mk_journal_path *folder,
+                                       const char *name, struct mk_buf *out);
 
 /** Moves all segments of `from`, which must begin where none of j's does, into j. MK_EIO. */
 int mk_journal_adopt(struct mk_journal *j, struct mk_journal *from);

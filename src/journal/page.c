@@ -254,6 +254,7 @@ void mk_page_plan_read(struct mk_page_plan *p, struct mk_buf *out,
         const bool is_open = i + 1 == n && p->open.segment.size > 0;
         struct mk_segment_index x = {0};
 
+        /* A segment can be read without its index. */
         if (!is_open)
             (void)mk_segment_index_load(
                 p->env, &x, mk_segment_path(&p->folder, v[i].start.point, "idx").text, &p->search);

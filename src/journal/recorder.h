@@ -41,7 +41,7 @@ void mk_recorder_applying(struct mk_recorder *r, uint64_t index);
 void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const struct mk_applied *a);
 /** May the log up to that entry be dropped? False: its records are not durable yet, and `wake` will
  * be called. Without may_wait, or after a while, it blocks instead. */
-bool mk_recorder_save(struct mk_recorder *r, uint64_t index, bool may_wait);
+[[nodiscard]] bool mk_recorder_save(struct mk_recorder *r, uint64_t index, bool may_wait);
 
 /** If all of the newest segment is older than that, begins another, so that it can be dropped. */
 void mk_recorder_end_segment(struct mk_recorder *r, uint64_t before_ms);

@@ -62,7 +62,7 @@ struct mk_journal_path mk_journal_file(const struct mk_journal_path *folder, con
 struct mk_journal_path mk_segment_path(const struct mk_journal_path *folder,
                                        struct mk_block_point start, const char *ending);
 /** The reverse, for a name that ends in ".seg". */
-bool mk_segment_parse_name(struct mk_block_point *ret, const char *name);
+[[nodiscard]] bool mk_segment_parse_name(struct mk_block_point *ret, const char *name);
 
 void mk_journal_put_frame(struct mk_env *e, struct mk_buf *out, struct mk_bytes content);
 /** The same with a block as its content. */
@@ -81,8 +81,8 @@ void mk_segment_index_add(struct mk_segment_index *x, const struct mk_journal_bl
 /** Appends the index's file. */
 void mk_segment_index_put(struct mk_env *e, struct mk_buf *out, const struct mk_segment_index *x);
 /** Reads such a file, with only the terms of the search. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */
-int mk_segment_index_load(struct mk_env *e, struct mk_segment_index *ret, const char *path,
-                          const struct mk_search *search);
+[[nodiscard]] int mk_segment_index_load(struct mk_env *e, struct mk_segment_index *ret,
+                                        const char *path, const struct mk_search *search);
 /** The same from memory. */
 void mk_segment_index_select(struct mk_segment_index *ret, const struct mk_segment_index *x,
                              const struct mk_search *search);

@@ -69,8 +69,8 @@ struct mk_frame {
  * Returns 0 with *ret_used > 0 for a frame, 0 with *ret_used = 0 when bytes are
  * missing; MK_EMALFORMED, or MK_ELIMIT for a length over its limit, with the rule
  * in reterr. Of a HELLO whose protocols do not meet ours they alone are returned. */
-int mk_frame_parse(const uint8_t *p, size_t n, struct mk_frame *ret, size_t *ret_used,
-                   struct mk_fault *reterr);
+[[nodiscard]] int mk_frame_parse(const uint8_t *p, size_t n, struct mk_frame *ret, size_t *ret_used,
+                                 struct mk_fault *reterr);
 
 /** The text of a CLOSE or GOAWAY as one line: control characters become '?'. */
 void mk_frame_text(const struct mk_frame *f, char out[256]);

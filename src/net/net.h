@@ -177,8 +177,8 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer);
 /** Stops dialing; an existing link stays while conversations use it. */
 void mk_net_undial(struct mk_dial *d);
 /** Parses "<64 hex>@host:port". */
-int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], struct mk_str text,
-                         struct mk_fault *reterr);
+[[nodiscard]] int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256],
+                                       struct mk_str text, struct mk_fault *reterr);
 
 /* --- links --------------------------------------------------------------------- */
 

@@ -37,10 +37,11 @@ int mk_proof_certified_under(unsigned *ret_members, struct mk_trust *ret_trust,
 /** The steps of mk_proof_check() that a range's proof shares. mk_proof_check_surface() compares the
  * component and the surface with the anchor, the rules and the certificate, and builds the
  * surface's types in the arena. */
-int mk_proof_check_anchor(const struct mk_reference *anchor, struct mk_fault *reterr);
-int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
-                           const struct mk_reference *anchor, const struct mk_proof_rules *rules,
-                           struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int mk_proof_check_anchor(const struct mk_reference *anchor, struct mk_fault *reterr);
+[[nodiscard]] int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
+                                         const struct mk_reference *anchor,
+                                         const struct mk_proof_rules *rules, struct mk_arena *arena,
+                                         struct mk_fault *reterr);
 
 /** A proof's fields up to its certificate (prove.c); lent from the bond, spec, c and the arena. */
 struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,

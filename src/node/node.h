@@ -184,7 +184,7 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
 void mk_host_stop(struct mk_host *h);
 void mk_host_free(struct mk_host *h);
 /** MK_EINVALID: its `signs` would let a driver sign what is not its own. */
-int mk_driver_check(const struct mk_component_options *o, struct mk_fault *reterr);
+[[nodiscard]] int mk_driver_check(const struct mk_component_options *o, struct mk_fault *reterr);
 /** Takes o->driver, also where it fails. _stop is fine without one. */
 int mk_driver_start(struct mk_host *h, const struct mk_component_options *o,
                     struct mk_fault *reterr);

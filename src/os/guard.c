@@ -9,6 +9,7 @@
  * and the watchdog sees each as a new call that has already used something. */
 #include "os/guard_parts.h"
 
+#include <internal/checked.h>
 #include <internal/assert.h>
 #include <internal/os.h>
 
@@ -111,7 +112,7 @@ uint64_t mk_guard_tick(int fd, unsigned ms)
 
 static uint64_t guard_scale(uint64_t limit, uint32_t factor)
 {
-    return factor == 0 || limit > UINT64_MAX / factor ? UINT64_MAX : limit * factor;
+    return factor == 0 ? UINT64_MAX : mk_mul_sat(limit, factor);
 }
 
 static uint64_t guard_growth(const struct guard_watch *w)

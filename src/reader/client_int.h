@@ -193,11 +193,11 @@ int mk_signing_learn(struct mk_client *c, struct mk_receipt_run *io,
 void mk_receipt_run_done(struct mk_receipt_run *run);
 /** Does a receipt of that run give the call this outcome? If so, fills k->receipt. 0;
  * MK_ESIGNATURE; MK_ENOTFOUND: that proof came before the call, and was not kept. */
-int mk_signing_check(struct mk_client_call *k, const struct mk_receipt_run *run,
-                     const struct mk_outcome *o, struct mk_fault *reterr);
+[[nodiscard]] int mk_signing_check(struct mk_client_call *k, const struct mk_receipt_run *run,
+                                   const struct mk_outcome *o, struct mk_fault *reterr);
 /** Does the client's memory hold a certificate at or after each commit? 0; MK_ENOTFOUND. */
-int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o,
-                           struct mk_fault *reterr);
+[[nodiscard]] int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o,
+                                         struct mk_fault *reterr);
 /** The member in use turned the call away. Have so many done that, alike, that one is honest? */
 bool mk_signing_turned_away(struct mk_client_call *k, int status);
 

@@ -120,7 +120,7 @@ void mk_follow_reject_liar(struct mk_follow *f, const char *detail);
 /** The member's history lacks the commit that the follower has. */
 void mk_follow_reject_diverging(struct mk_follow *f);
 /** Moves to the newest known head, if what has arrived leads there. True: it has. */
-bool mk_follow_verify(struct mk_follow *f);
+[[nodiscard]] bool mk_follow_verify(struct mk_follow *f);
 /** Verifies, and tells the owner and the subscribers. */
 void mk_follow_certify(struct mk_follow *f);
 void mk_follow_deliver(struct mk_follow *f);

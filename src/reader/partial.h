@@ -74,8 +74,8 @@ int mk_partial_page(struct mk_partial *p, struct mk_trie *entries,
 /** Are the entries those of the anchor, for a reader whose newest head is `newest`? MK_ESIGNATURE:
  * they are not. MK_ESTALE: the anchor is too old to tell. MK_ENOTFOUND: a page is of a later head.
  */
-int mk_partial_check(const struct mk_partial *p, const struct mk_head *newest,
-                     struct mk_fault *reterr);
+[[nodiscard]] int mk_partial_check(const struct mk_partial *p, const struct mk_head *newest,
+                                   struct mk_fault *reterr);
 /** Applies what a certified change does to the selected keys. */
 void mk_partial_apply(const struct mk_partial *p, struct mk_trie *entries,
                       const struct mk_map_op *op);

@@ -130,7 +130,7 @@ enum mk_poll_verdict {
     MK_POLL_NOT_DETERMINISTIC, /* honest members differ at one entry */
 };
 /** False: its signature is needed, and is invalid. */
-bool mk_votes_verify(const struct mk_poll *p, const struct mk_poll_vote *v);
+[[nodiscard]] bool mk_votes_verify(const struct mk_poll *p, const struct mk_poll_vote *v);
 enum mk_poll_verdict mk_votes_add(struct mk_poll *p, const struct mk_poll_vote *v);
 /** How many members must answer alike, as far as is known. */
 size_t mk_votes_needed(const struct mk_poll *p);

@@ -9,8 +9,10 @@
  * accepts (or accepted before). 0; MK_ESIGNATURE: it does not add up; MK_EUNKNOWN: the member has
  * no proof any more; MK_ENOTFOUND: of an unknown epoch; MK_ECONFLICT, MK_ELIMIT as
  * mk_reader_accept(). */
-int mk_commit_proofs_check(struct mk_reader_memory *memory, const struct mk_outcome *outcome,
-                           const struct mk_commit_proofs *proofs, struct mk_fault *reterr);
+[[nodiscard]] int mk_commit_proofs_check(struct mk_reader_memory *memory,
+                                         const struct mk_outcome *outcome,
+                                         const struct mk_commit_proofs *proofs,
+                                         struct mk_fault *reterr);
 /** The same, and `proven` gets every commit from the outcome's up to the certificates. What it held
  * is dropped, and after a failure it is empty. */
 int mk_commit_proofs_learn(struct mk_reader_memory *memory, struct mk_buf *proven,

@@ -23,7 +23,7 @@ MK_STRUCT_DECLARE(mk_stored_copy, MK_STORED_COPY_TABLE)
 /** Gives a new follower of a whole map the entries of a copy whose certificate the caller has
  * verified. It then asks for the changes since, or for a snapshot if a member has another history
  * or too many changes. MK_ESIGNATURE, MK_ELIMIT: they do not add up, and the follower stays new. */
-int mk_follow_restore(struct mk_follow *f, const struct mk_stored_copy *copy);
+[[nodiscard]] int mk_follow_restore(struct mk_follow *f, const struct mk_stored_copy *copy);
 /** A new follower shows nothing until it has reached the head that its member first named. It would
  * otherwise stop on the way, at a head that the reader remembers from an earlier process. */
 void mk_follow_catch_up_first(struct mk_follow *f);

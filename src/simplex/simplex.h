@@ -90,7 +90,7 @@ void mk_simplex_free(struct mk_simplex *s); /* NULL is fine */
 /** Replays a durable record; r is copied. Pass all of them in order, before any event. It calls
  * `commit` for blocks after `base`, and neither stores nor sends. Records of another instance are
  * ignored. MK_ECORRUPT: r is malformed, or an earlier record is missing. */
-int mk_simplex_restore(struct mk_simplex *s, const struct mk_simplex_record *r);
+[[nodiscard]] int mk_simplex_restore(struct mk_simplex *s, const struct mk_simplex_record *r);
 
 /** Lets a member vote and lead, in views after its newest finalization certificate. This is not
  * stored. Call it at each start if the disk has every vote that the member has cast.

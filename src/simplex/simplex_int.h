@@ -116,7 +116,7 @@ bool mk_simplex_has_voted(const struct mk_simplex_view *v, mk_simplex_kind_d kin
 void mk_simplex_vote_cast(struct mk_simplex *s, struct mk_simplex_view *v, mk_simplex_kind_d kind);
 /** Counts the votes that have become durable, and lets them be sent. */
 void mk_simplex_vote_release(struct mk_simplex *s);
-int mk_simplex_vote_restore(struct mk_simplex *s, const struct mk_simplex_vote *vote);
+[[nodiscard]] int mk_simplex_vote_restore(struct mk_simplex *s, const struct mk_simplex_vote *vote);
 
 /* --- tally.c ---------------------------------------------------------------------------------- */
 
@@ -126,7 +126,7 @@ void mk_simplex_tally_count(struct mk_simplex *s, struct mk_simplex_view *v, uns
                             const struct mk_simplex_vote *vote);
 int mk_simplex_tally_vote(struct mk_simplex *s, unsigned peer, const struct mk_simplex_vote *vote);
 int mk_simplex_tally_cert(struct mk_simplex *s, const struct mk_simplex_cert *c);
-int mk_simplex_tally_restore(struct mk_simplex *s, const struct mk_simplex_cert *c);
+[[nodiscard]] int mk_simplex_tally_restore(struct mk_simplex *s, const struct mk_simplex_cert *c);
 
 /* --- timer.c ---------------------------------------------------------------------------------- */
 
@@ -155,7 +155,8 @@ bool mk_simplex_chain_offer(struct mk_simplex *s, const struct mk_simplex_block 
 void mk_simplex_chain_commit(struct mk_simplex *s);
 /** Treats `base` as committed. */
 void mk_simplex_chain_start(struct mk_simplex *s, const struct mk_simplex_ref *base);
-int mk_simplex_chain_restore(struct mk_simplex *s, const struct mk_simplex_ref *committed);
+[[nodiscard]] int mk_simplex_chain_restore(struct mk_simplex *s,
+                                           const struct mk_simplex_ref *committed);
 void mk_simplex_chain_free(struct mk_simplex *s);
 
 /* --- fetch.c ---------------------------------------------------------------------------------- */

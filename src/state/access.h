@@ -39,7 +39,7 @@ bool mk_state_admits_by_map(const struct mk_state *s);
  */
 const struct mk_surface *mk_state_access_map(const struct mk_state *s);
 /** MK_EINVALID: the clause names a map that this machine will never have. */
-int mk_state_check_access_map(const struct mk_state *s, struct mk_fault *reterr);
+[[nodiscard]] int mk_state_check_access_map(const struct mk_state *s, struct mk_fault *reterr);
 /** Does it have either clause, and is that peer not a writer now? */
 bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer);
 /** What such a peer is told. Returns MK_EREFUSED. */
@@ -58,8 +58,8 @@ void mk_access_message(struct mk_buf *out, const struct mk_id *deployment,
                        const struct mk_access_change *c);
 /** Could a quorum make it now? Errors as mk_gather_access(); MK_ERETIRED; MK_ENOTLEADER: this state
  * has not reached its version; MK_ENOTSUP: only the group's protocol is too low. */
-int mk_access_check(const struct mk_state *s, const struct mk_access_change *c,
-                    struct mk_fault *reterr);
+[[nodiscard]] int mk_access_check(const struct mk_state *s, const struct mk_access_change *c,
+                                  struct mk_fault *reterr);
 /** Has a quorum of the present roster signed it? The operator's key never counts. */
 bool mk_access_is_signed(const struct mk_state *s, const struct mk_signed_access *x);
 void mk_apply_access(struct mk_state *s, const struct mk_signed_access *x, struct mk_applied *ret);
@@ -72,6 +72,6 @@ void mk_access_fork(struct mk_access *a);
 void mk_access_snapshot(const struct mk_access *a, struct mk_buf *out);
 /** Replaces all but what the ACL gave. Empty bytes stand for version 0. False: they are malformed.
  */
-bool mk_access_restore(struct mk_access *a, struct mk_bytes pc);
+[[nodiscard]] bool mk_access_restore(struct mk_access *a, struct mk_bytes pc);
 
 #endif

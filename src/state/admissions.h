@@ -31,13 +31,13 @@ void mk_admissions_expire(struct mk_admissions *a, uint64_t now_ms);
 uint64_t mk_admissions_waits_for(const struct mk_admissions *a);
 void mk_admissions_snapshot(const struct mk_admissions *a, struct mk_buf *out);
 /** Into an empty one. False when the bytes are malformed. */
-bool mk_admissions_restore(struct mk_admissions *a, struct mk_reader *in);
+[[nodiscard]] bool mk_admissions_restore(struct mk_admissions *a, struct mk_reader *in);
 
 struct mk_admit_share mk_admit_sign(const struct mk_key *key, const struct mk_id *deployment,
                                     const struct mk_peer *writer, uint64_t until_ms);
 /** Is it a present member's, for that writer? */
-bool mk_admit_share_valid(const struct mk_state *s, const struct mk_peer *writer,
-                          const struct mk_admit_share *share);
+[[nodiscard]] bool mk_admit_share_valid(const struct mk_state *s, const struct mk_peer *writer,
+                                        const struct mk_admit_share *share);
 /** The time that enough of these valid shares of distinct members reach; 0: they are too few. */
 uint64_t mk_admit_until_ms(const struct mk_state *s, const struct mk_admit_shares *shares);
 

@@ -6,8 +6,8 @@
 #include "state/state.h"
 
 /** Can `next`, which has no state yet, continue s? MK_EINVALID with what differs. */
-int mk_adoption_check(const struct mk_state *s, const struct mk_machine *next,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_adoption_check(const struct mk_state *s, const struct mk_machine *next,
+                                    struct mk_fault *reterr);
 
 /** io is the first state of the successor, and still has the old machine and copies of its
  * surfaces. If only `next` has a code map, this adds that map to io and to `frozen`. */

@@ -33,6 +33,6 @@ uint64_t mk_capacity_limit(const struct mk_state *s, uint64_t size);
 const struct mk_peer *mk_capacity_cause(const struct mk_state *s, enum mk_capacity_bound *ret,
                                         uint64_t limit);
 /** From the bytes of mk_state.capacities. False: they are malformed. */
-bool mk_capacity_restore(struct mk_state *s, struct mk_bytes rows);
+[[nodiscard]] bool mk_capacity_restore(struct mk_state *s, struct mk_bytes rows);
 
 #endif

@@ -49,8 +49,8 @@ struct mk_ancestry {
 void mk_carry_message(struct mk_buf *out, const struct mk_carry *c);
 /** Has a quorum of `peers` signed it, and are they the successor's first roster? The quorum is that
  * of `rule` or of the stated trust, whichever is larger. MK_ESIGNATURE. */
-int mk_carried_check(const struct mk_carried *c, const struct mk_peers *peers, uint8_t rule,
-                     struct mk_fault *reterr);
+[[nodiscard]] int mk_carried_check(const struct mk_carried *c, const struct mk_peers *peers,
+                                   uint8_t rule, struct mk_fault *reterr);
 /** The same for a reader of the old deployment, whose newest roster is `last`. */
 int mk_carried_follows(const struct mk_carried *c, const struct mk_roster *last,
                        const struct mk_trust *trust, struct mk_fault *reterr);
@@ -58,8 +58,9 @@ int mk_carried_follows(const struct mk_carried *c, const struct mk_roster *last,
 /* --- the old deployment ----------------------------------------------------------------------- */
 
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */
-int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
-                          struct mk_fault *reterr);
+[[nodiscard]] int mk_carry_check_marker(const struct mk_state *s,
+                                        const struct mk_retirement_marker *m,
+                                        struct mk_fault *reterr);
 /** The successor's seat for that place on the roster, after an untrusted log. That allows
  * equal seats, but a Founding does not. */
 uint64_t mk_carry_distinct_seat(uint64_t seat, size_t position);
@@ -84,6 +85,6 @@ int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *
 struct mk_carry_steps mk_state_ancestry(const struct mk_state *s);
 void mk_apply_carried(struct mk_state *s, const struct mk_carried *c, struct mk_applied *ret);
 /** Replaces s's ancestry with pc(CarrySteps), which may be empty. MK_EMALFORMED. */
-int mk_ancestry_restore(struct mk_state *s, struct mk_bytes pc);
+[[nodiscard]] int mk_ancestry_restore(struct mk_state *s, struct mk_bytes pc);
 
 #endif

@@ -14,6 +14,7 @@
 #include "collections/surface.h"
 #include "state/carry.h"
 
+#include <internal/checked.h>
 #include <internal/descent.h>
 #include <internal/evidence.h>
 #include <mosaik/deployment.h>
@@ -145,7 +146,7 @@ int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapsho
         struct mk_id deployment;
         uint64_t len = mk_read_varint(&r);
 
-        one = mk_read_bytes(&r, len > r.n ? r.n + 1 : (size_t)len);
+        one = mk_read_stated(&r, len);
         rv = r.failed ? MK_EMALFORMED : mk_reader_memory_decode(&memory, one, NULL);
         if (rv != 0)
             break;

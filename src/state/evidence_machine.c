@@ -3,6 +3,7 @@
  *
  * Its own state is the book of what it learned of others; it travels in the snapshot before the
  * inner machine's. */
+#include <internal/checked.h>
 #include <mosaik/evidence.h>
 
 #include "state/evidence.h"
@@ -176,8 +177,7 @@ static int evidenced_restore(struct mk_machine *m, struct mk_bytes snapshot,
 {
     struct evidenced *x = evidenced_of(m);
     struct mk_reader r = {.p = snapshot.p, .n = snapshot.n};
-    uint64_t n = mk_read_varint(&r);
-    struct mk_bytes book = mk_read_bytes(&r, n > r.n ? r.n + 1 : (size_t)n);
+    struct mk_bytes book = mk_read_stated(&r, mk_read_varint(&r));
     int rv;
 
     if (r.failed)

@@ -6,6 +6,8 @@
 #include "state/image_int.h"
 #include "state/revision.h"
 
+#include <internal/checked.h>
+
 #include <string.h>
 
 struct mk_filling *mk_state_fill(const struct mk_state *s)
@@ -130,9 +132,9 @@ static int filling_first_size(const struct mk_buf *b, uint64_t *ret)
     n = mk_read_u64le(&r);
     if (memcmp(b->p, IMAGE_MAGIC, head) != 0 && !mk_image_is_leveled(b->p))
         return filling_other_form(b->p) != 0 ? MK_ENOTSUP : MK_EMALFORMED;
-    if (n > UINT64_MAX - head - 8)
+    if (ckd_add(&n, n, head + 8))
         return MK_EMALFORMED;
-    *ret = head + 8 + n;
+    *ret = n;
     return 0;
 }
 
@@ -229,9 +231,7 @@ int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault 
 
 struct mk_bytes mk_image_get_part(struct mk_reader *in)
 {
-    uint64_t n = mk_read_u64le(in);
-
-    return mk_read_bytes(in, n > in->n ? in->n + 1 : n);
+    return mk_read_stated(in, mk_read_u64le(in));
 }
 
 bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret)
@@ -282,7 +282,7 @@ static uint64_t filling_peek_founding(const struct mk_filling *f, struct mk_byte
     struct mk_id log;
 
     if (level >= MK_PROTOCOL_REVISIONS)
-        (void)mk_read_bytes(&in, mk_read_varint(&in));
+        (void)mk_read_stated(&in, mk_read_varint(&in));
     if ((level & IMAGE_SEALED) != 0)
         mk_image_get_trust(&in, &trust, &log);
     index = mk_read_u64le(&in);

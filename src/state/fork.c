@@ -78,7 +78,7 @@ int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk
     mk_buf_done(&s->retirement.marker);
     mk_buf_done(&s->retirement.fixed);
     s->retirement = (struct mk_retirement){0};
-    (void)mk_ancestry_restore(s, MK_BYTES(NULL, 0));
+    (void)mk_ancestry_restore(s, MK_BYTES(NULL, 0)); /* no bytes are an empty ancestry */
     s->deployment = o->founding.deployment;
     s->stable_id = o->stable_id;
     s->index = mk_max(s->index, 2); /* a log starts with its configuration and its Founding */

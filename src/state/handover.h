@@ -9,8 +9,8 @@ MK_SEQ_DECLARE(mk_handovers, mk_handover) /* oldest first */
 
 /** Would it be taken now? 0; MK_EEXISTS: it was; MK_EREFUSED, MK_ENOTSUP (the group's protocol)
  * with the rule. */
-int mk_handover_check(const struct mk_state *s, const struct mk_handover *h,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_handover_check(const struct mk_state *s, const struct mk_handover *h,
+                                    struct mk_fault *reterr);
 void mk_apply_handover(struct mk_state *s, const struct mk_handover *h, struct mk_applied *ret);
 /** Lent until the next apply or restore. */
 struct mk_handovers mk_state_handovers(const struct mk_state *s);
@@ -18,6 +18,6 @@ struct mk_handovers mk_state_handovers(const struct mk_state *s);
 struct mk_opt_peer mk_state_operator(const struct mk_state *s);
 /** Replaces them by pc(mk_handovers), or by none if that is empty. The Founding, the level and
  * the access changes must be restored first. MK_EMALFORMED. */
-int mk_handovers_restore(struct mk_state *s, struct mk_bytes pc);
+[[nodiscard]] int mk_handovers_restore(struct mk_state *s, struct mk_bytes pc);
 
 #endif

@@ -30,6 +30,6 @@ bool mk_headroom_refusal(const struct mk_state *s, char out[MK_RULE_MAX]);
 void mk_headroom_put_shortage(char out[MK_RULE_MAX], const struct mk_peer *member, bool of_disk);
 
 /** From the bytes of mk_state.room_votes. False: they are malformed. */
-bool mk_headroom_restore(struct mk_state *s, struct mk_bytes votes);
+[[nodiscard]] bool mk_headroom_restore(struct mk_state *s, struct mk_bytes votes);
 
 #endif

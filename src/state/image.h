@@ -17,7 +17,7 @@ struct mk_image *mk_state_freeze_with(const struct mk_state *s,
                                       struct mk_surfaces_frozen *surfaces);
 /** Appends the next bytes to out until it holds `full` at least. false: that was the last. May be
  * called on another thread: it touches nothing that the state changes. */
-bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full);
+[[nodiscard]] bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full);
 /** The size of what is not on the surfaces, which freezing may have copied. */
 uint64_t mk_image_first_bytes(const struct mk_image *i);
 void mk_image_free(struct mk_image *i); /* before the state is; NULL is fine */

@@ -22,7 +22,8 @@ struct mk_roster mk_roster_renewed(const struct mk_roster *r);
 /** Apart from its level: may this state, which Raft orders, switch with its next epoch? */
 bool mk_state_can_switch(const struct mk_state *s);
 /** Would that entry end the epoch, and with it the Raft log? */
-bool mk_switch_is_valid(const struct mk_state *s, const struct mk_reconfigure *r, uint64_t index);
+[[nodiscard]] bool mk_switch_is_valid(const struct mk_state *s, const struct mk_reconfigure *r,
+                                      uint64_t index);
 void mk_apply_switch(struct mk_state *s, const struct mk_reconfigure *r, struct mk_applied *ret);
 bool mk_change_switches(const struct mk_roster_change *c); /* c may be NULL */
 /** The roster that a Propose or Reconfigure entry names. false: it is neither. */

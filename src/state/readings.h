@@ -20,6 +20,6 @@ uint64_t mk_readings_median(const uint64_t *v, size_t n);
 /** Verifies it and makes it that member's last reading. false: refused, and nothing changed. */
 bool mk_reading_apply(struct mk_state *s, const struct mk_advance *a);
 /** Replaces the counts of corrections with a snapshot's (copied). false: they are malformed. */
-bool mk_readings_restore(struct mk_state *s, struct mk_bytes corrections);
+[[nodiscard]] bool mk_readings_restore(struct mk_state *s, struct mk_bytes corrections);
 
 #endif

@@ -20,7 +20,8 @@ struct mk_retirement {
 
 /** Would it be taken now? 0; MK_EEXISTS: this very marker is committed; MK_EREFUSED, MK_EMALFORMED,
  * MK_ENOTSUP (the group's protocol) with the rule. */
-int mk_retire_check(const struct mk_state *s, const struct mk_retire *r, struct mk_fault *reterr);
+[[nodiscard]] int mk_retire_check(const struct mk_state *s, const struct mk_retire *r,
+                                  struct mk_fault *reterr);
 void mk_apply_retire(struct mk_state *s, const struct mk_retire *r, struct mk_applied *ret);
 bool mk_state_retired(const struct mk_state *s);
 bool mk_state_over(const struct mk_state *s);
@@ -31,7 +32,7 @@ uint64_t mk_retirement_waits_for(const struct mk_state *s);
 /** Appends nothing while it runs, so earlier snapshots keep their form. _restore reads to the end
  * of in; MK_EMALFORMED. */
 void mk_retirement_snapshot(const struct mk_state *s, struct mk_buf *out);
-int mk_retirement_restore(struct mk_state *s, struct mk_reader *in);
+[[nodiscard]] int mk_retirement_restore(struct mk_state *s, struct mk_reader *in);
 
 /** MK_ERETIRED, and "retired" with the replacement that the marker names. Outcomes in the
  * replicated state hold this text. */

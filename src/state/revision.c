@@ -5,6 +5,7 @@
 #include "state/closing.h"
 #include "state/state_int.h"
 
+#include <internal/checked.h>
 #include <internal/code.h>
 #include <internal/code_hooks.h>
 #include <mosaik/cause.h>
@@ -252,13 +253,13 @@ static int revision_read(struct mk_machine *top, struct mk_reader *in, bool take
     struct mk_arena arena = {0};
     struct mk_revises all = {0};
     const struct mk_code_hooks *hooks = mk_machine_code_hooks(top);
-    const struct mk_bytes bytes = mk_read_bytes(in, mk_read_varint(in));
+    const struct mk_bytes bytes = mk_read_stated(in, mk_read_varint(in));
     struct mk_reader part = {bytes.p, bytes.n};
     int rv = 0;
 
     if (hooks != NULL)
-        rv = hooks->load(revision_innermost(top), mk_read_bytes(&part, mk_read_varint(&part)), take,
-                         reterr);
+        rv = hooks->load(revision_innermost(top), mk_read_stated(&part, mk_read_varint(&part)),
+                         take, reterr);
     if (rv == 0 && mk_decode(&all, &mk_revises_type, MK_BYTES(part.p, part.n), &arena, NULL) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: bad revisions");
     for (size_t i = 0; rv == 0 && i < all.n; i++) {

@@ -24,8 +24,10 @@ unsigned mk_revision_surfaces(const struct mk_machine *m);
 
 /** The revisions as bytes, and back into the machine. MK_EMALFORMED; MK_ENOTSUP. */
 void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out);
-int mk_revisions_restore(struct mk_state *s, struct mk_reader *in, struct mk_fault *reterr);
+[[nodiscard]] int mk_revisions_restore(struct mk_state *s, struct mk_reader *in,
+                                       struct mk_fault *reterr);
 /** The same errors, without changing the machine. */
-int mk_revisions_check(const struct mk_state *s, struct mk_reader in, struct mk_fault *reterr);
+[[nodiscard]] int mk_revisions_check(const struct mk_state *s, struct mk_reader in,
+                                     struct mk_fault *reterr);
 
 #endif

@@ -20,6 +20,7 @@
 #include "base/protocol.h"
 #include "collections/certificate.h"
 
+#include <internal/checked.h>
 #include <mosaik/cause.h>
 
 #include <string.h>
@@ -496,9 +497,7 @@ static void roster_put_item(struct mk_buf *out, struct mk_bytes b)
 
 static struct mk_bytes roster_get_item(struct mk_reader *in)
 {
-    uint64_t n = mk_read_u64le(in);
-
-    return mk_read_bytes(in, n > in->n ? in->n + 1 : n);
+    return mk_read_stated(in, mk_read_u64le(in));
 }
 
 void mk_rosters_snapshot(const struct mk_state *s, struct mk_buf *out)

@@ -25,9 +25,9 @@ const struct mk_skip *mk_tally_decided(const struct mk_tally *t, uint64_t index)
 bool mk_tally_voids(const struct mk_tally *t, uint64_t index);
 bool mk_tally_is_empty(const struct mk_tally *t);
 void mk_tally_snapshot(const struct mk_tally *t, struct mk_buf *out); /* u64le length, and bytes */
-bool mk_tally_restore(struct mk_tally *t, struct mk_bytes pc);        /* t must be empty */
-struct mk_tally mk_tally_copy(const struct mk_tally *t);              /* given */
-void mk_tally_done(struct mk_tally *t);                               /* leaves it empty */
+[[nodiscard]] bool mk_tally_restore(struct mk_tally *t, struct mk_bytes pc); /* t must be empty */
+struct mk_tally mk_tally_copy(const struct mk_tally *t);                     /* given */
+void mk_tally_done(struct mk_tally *t);                                      /* leaves it empty */
 
 void mk_apply_ballot(struct mk_state *s, const struct mk_skip_ballot *b, struct mk_applied *ret);
 void mk_apply_settled(struct mk_state *s, const struct mk_sealed *x, struct mk_applied *ret);

@@ -13,7 +13,8 @@ bool mk_series_has(const struct mk_state *s, const struct mk_execute *x);
 bool mk_series_is_opening(const struct mk_state *s, const struct mk_execute *x);
 /** For a command that is no repeat. 0: it may run, or is in no series. MK_EFULL: an earlier one is
  * missing. MK_EUNKNOWN. *ret_why is static. */
-int mk_series_check(const struct mk_state *s, const struct mk_execute *x, const char **ret_why);
+[[nodiscard]] int mk_series_check(const struct mk_state *s, const struct mk_execute *x,
+                                  const char **ret_why);
 /** After x has run. end_ms is that of a signed command, or 0. */
 void mk_series_advance(struct mk_state *s, const struct mk_execute *x, uint64_t end_ms);
 /** Has a writer tried to open one below MK_PROTOCOL_SERIES? This is not replicated. */

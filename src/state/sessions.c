@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/planted.h"
 
+#include <internal/checked.h>
 #include <internal/levels.h>
 #include <mosaik/cap.h>
 #include <string.h>
@@ -407,15 +408,15 @@ bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in)
     for (uint64_t i = 0; i < n && !in->failed; i++) {
         struct mk_bytes peer = mk_read_bytes(in, sizeof(struct mk_peer));
         uint64_t id = mk_read_u64le(in), number = mk_read_u64le(in), used = mk_read_u64le(in);
-        uint64_t len = mk_read_u64le(in);
-        struct mk_bytes outcome = mk_read_bytes(in, len > SIZE_MAX / 2 ? SIZE_MAX / 2 : len);
+        struct mk_bytes outcome = mk_read_stated(in, mk_read_u64le(in));
         struct mk_peer p;
 
         if (in->failed)
             break;
         memcpy(p.b, peer.p, sizeof p.b);
         if (!MK_PLANTED(LOST_SESSIONS))
-            mk_sessions_keep(len > 0 ? s : sessions_evicted(s), &p, id, number, used, outcome);
+            mk_sessions_keep(outcome.n > 0 ? s : sessions_evicted(s), &p, id, number, used,
+                             outcome);
     }
     return !in->failed;
 }

@@ -135,7 +135,7 @@ void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms);
 
 void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out);
 /** Into an empty one. False when the bytes are malformed. */
-bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in);
+[[nodiscard]] bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in);
 /** What signed commands add to those bytes, and back into the restored sessions. */
 void mk_sessions_snapshot_ends(const struct mk_sessions *s, struct mk_buf *out);
 bool mk_sessions_restore_ends(struct mk_sessions *s, struct mk_reader *in);

@@ -137,14 +137,14 @@ const struct mk_roster *mk_state_roster_before(const struct mk_state *s);
 /** The change that led to an epoch; NULL: the first epoch, not certified yet, beyond. */
 const struct mk_roster_change *mk_state_change(const struct mk_state *s, uint64_t epoch);
 /** Would it be taken now? 0; MK_EREFUSED, MK_EMALFORMED with the rule. */
-int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
+                                    struct mk_fault *reterr);
 /** The trust that a proposal which would be taken brings; MK_TRUST_ALL: none. */
 enum mk_trust_rule mk_proposal_takes(const struct mk_state *s, const struct mk_proposal *p);
 /** Is it signed by the operator, or by a majority of the present roster? */
 bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
                          const struct mk_peer_signatures *signatures);
-int mk_seat_check(const struct mk_state *s, const struct mk_seat *x);
+[[nodiscard]] int mk_seat_check(const struct mk_state *s, const struct mk_seat *x);
 /** What a proposal's signers sign: "mosaik.roster.propose.v1" || pc(Roster). */
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r);
 const struct mk_founding *mk_state_founding(const struct mk_state *s); /* NULL: not applied yet */
@@ -164,7 +164,8 @@ void mk_state_head(struct mk_state *s, unsigned surface, struct mk_head *ret);
  * a protocol that is not known here, with both in reterr. After a failed restore s must be freed.
  */
 void mk_state_snapshot(struct mk_state *s, struct mk_buf *out);
-int mk_state_restore(struct mk_state *s, struct mk_bytes snapshot, struct mk_fault *reterr);
+[[nodiscard]] int mk_state_restore(struct mk_state *s, struct mk_bytes snapshot,
+                                   struct mk_fault *reterr);
 /** H over all of it: replicas must agree at every index. Costs as much as a snapshot,
  * but for the surfaces. */
 struct mk_id mk_state_hash(struct mk_state *s);

@@ -149,7 +149,7 @@ void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct 
 void mk_apply_admit(struct mk_state *s, const struct mk_admit *x, struct mk_applied *ret);
 /** Nothing, unless a minority may lie. The trust and the sessions must be restored first. */
 void mk_writes_snapshot(const struct mk_state *s, struct mk_buf *out);
-bool mk_writes_restore(struct mk_state *s, struct mk_reader *in);
+[[nodiscard]] bool mk_writes_restore(struct mk_state *s, struct mk_reader *in);
 
 /* rosters.c */
 /** The place of a peer in a roster, or -1. */
@@ -172,7 +172,7 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
 void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, struct mk_applied *ret);
 /** Seats, epochs and the peers' clocks as bytes, and back. MK_EMALFORMED. */
 void mk_rosters_snapshot(const struct mk_state *s, struct mk_buf *out);
-int mk_rosters_restore(struct mk_state *s, struct mk_reader *in);
+[[nodiscard]] int mk_rosters_restore(struct mk_state *s, struct mk_reader *in);
 void mk_rosters_skip(struct mk_reader *in);
 
 /* points.c */

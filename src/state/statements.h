@@ -41,8 +41,8 @@ uint16_t mk_state_common_level(const struct mk_state *s);
 uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machine);
 
 /** Would it be accepted now? Errors as mk_proposal_check(). */
-int mk_reconfigure_check(const struct mk_state *s, const struct mk_reconfigure *r,
-                         struct mk_fault *reterr);
+[[nodiscard]] int mk_reconfigure_check(const struct mk_state *s, const struct mk_reconfigure *r,
+                                       struct mk_fault *reterr);
 /** The roster of an accepted change that waits for Settled statements; lent. NULL: none does. */
 const struct mk_roster *mk_state_held_roster(const struct mk_state *s);
 

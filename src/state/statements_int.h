@@ -18,8 +18,8 @@ struct mk_stated {
 /* --- statements.c ----------------------------------------------------------------------------- */
 
 /** Did its member sign it in this epoch, after applying the entry at `since`? */
-bool mk_statement_is_valid(const struct mk_state *s, const struct mk_signed_claim *x,
-                           uint64_t since);
+[[nodiscard]] bool mk_statement_is_valid(const struct mk_state *s, const struct mk_signed_claim *x,
+                                         uint64_t since);
 /** Would it count, if it were applied now? */
 bool mk_statement_counts(const struct mk_state *s, const struct mk_signed_claim *x);
 void mk_apply_statement(struct mk_state *s, const struct mk_signed_claim *x,
@@ -32,7 +32,7 @@ void mk_statements_done(struct mk_stated *all); /* leaves it empty */
 /** Only if it has rows: a u64le length, and the bytes. */
 void mk_statements_snapshot(const struct mk_state *s, struct mk_buf *out);
 /** Into an empty one, after the rosters. false: the bytes are malformed. */
-bool mk_statements_restore(struct mk_state *s, struct mk_bytes pc);
+[[nodiscard]] bool mk_statements_restore(struct mk_state *s, struct mk_bytes pc);
 
 /* --- reconfigure.c ---------------------------------------------------------------------------- */
 

@@ -15,6 +15,6 @@ struct mk_write_check {
 
 struct mk_write_check mk_write_check_of(const struct mk_signed_write *w,
                                         const struct mk_id *deployment);
-bool mk_write_check_passes(const struct mk_write_check *c);
+[[nodiscard]] bool mk_write_check_passes(const struct mk_write_check *c);
 
 #endif

@@ -511,6 +511,14 @@ int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
     return append_add(g, ret_lsn, &r);
 }
 
+void mk_store_set(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
+                  struct mk_bytes value)
+{
+    const int rv = mk_store_put(g, ret_lsn, key, value);
+
+    MK_ASSERT(rv != MK_ELIMIT);
+}
+
 static void append_sweep_later(struct mk_store_group *g, uint64_t below)
 {
     struct mk_sweep *sw = mk_alloc(sizeof *sw);

@@ -10,6 +10,6 @@ uint64_t mk_store_appended(const struct mk_store *s);
 /** Holds the group's entries in memory again, as mk_store_open() does. Everything that the group
  * has appended must be durable; other groups may go on writing. It blocks while it reads the log.
  * MK_ECORRUPT: the disk has other entries than were appended; the errors of mk_store_open(). */
-int mk_store_reload(struct mk_store_group *g, struct mk_fault *reterr);
+[[nodiscard]] int mk_store_reload(struct mk_store_group *g, struct mk_fault *reterr);
 
 #endif

@@ -23,10 +23,11 @@ void mk_snap_part_put(const struct mk_snap_name *s, struct mk_buf *out, uint64_t
                       struct mk_bytes content);
 /** Appends the n bytes of content of the part at that offset. On failure out is as it was.
  * MK_ECORRUPT: the part is short, or not authentic; MK_EIO. */
-int mk_snap_part_read(const struct mk_snap_name *s, struct mk_file *f, struct mk_buf *out,
-                      uint64_t off, size_t n);
+[[nodiscard]] int mk_snap_part_read(const struct mk_snap_name *s, struct mk_file *f,
+                                    struct mk_buf *out, uint64_t off, size_t n);
 /** The same for chunk i, which must have that hash. */
-int mk_snap_chunk_read(const struct mk_snap_name *s, struct mk_file *f, struct mk_buf *out,
-                       uint64_t i, size_t n, const struct mk_id *hash);
+[[nodiscard]] int mk_snap_chunk_read(const struct mk_snap_name *s, struct mk_file *f,
+                                     struct mk_buf *out, uint64_t i, size_t n,
+                                     const struct mk_id *hash);
 
 #endif

@@ -62,7 +62,7 @@ int mk_store_open(struct mk_env *e, struct mk_store **ret, const struct mk_store
 /** Puts a log that is damaged away, whole, into the folder "damaged" beside it, with why; the
  * directory then opens as a new one. Only while it is not open. For members whose committee
  * goes on without them: they begin as one that lost its disk. MK_EIO, MK_ENOSPACE. */
-int mk_store_set_aside(struct mk_env *e, const char *why, struct mk_fault *reterr);
+[[nodiscard]] int mk_store_set_aside(struct mk_env *e, const char *why, struct mk_fault *reterr);
 /** Why there is such a folder; MK_ENOTFOUND: there is none. */
 int mk_store_aside(struct mk_env *e, struct mk_buf *ret_why);
 
@@ -110,7 +110,7 @@ const struct mk_id *mk_store_next_used(const struct mk_store *s, size_t *cursor)
 const char *mk_store_damage(const struct mk_store_group *g);
 /** What else of the group is found damaged (a snapshot): from now on mk_store_damage() says so.
  * *ret_lsn (may be NULL): when the next start does, too. */
-int mk_store_set_damage(struct mk_store_group *g, uint64_t *ret_lsn, const char *why);
+[[nodiscard]] int mk_store_set_damage(struct mk_store_group *g, uint64_t *ret_lsn, const char *why);
 
 /** cb (NULL: not any more) when a scrub finds damage in the group's records (in_log) or in its
  * snapshot: a snapshot of the state in memory, with no entry kept below it, makes it good. */
@@ -144,7 +144,8 @@ void mk_store_drain(struct mk_store_group *g, void (*cb)(void *arg, const struct
                     void *arg);
 
 /** A fact's value, lent until the key is put again. MK_ENOTFOUND. */
-int mk_store_get(const struct mk_store_group *g, struct mk_bytes *ret, const char *key);
+[[nodiscard]] int mk_store_get(const struct mk_store_group *g, struct mk_bytes *ret,
+                               const char *key);
 
 /* --- appending ------------------------------------------------------------------------- */
 /* All: *ret_lsn may be NULL; bytes are copied. 0; MK_EIO: dead; MK_ELIMIT. */
@@ -152,11 +153,17 @@ int mk_store_get(const struct mk_store_group *g, struct mk_bytes *ret, const cha
 /** Entry e. It must follow the last one, or lie within first_index..last_index: then it
  * and everything after it is replaced; or the group has no entries. MK_EINVALID
  * otherwise. */
-int mk_store_append(struct mk_store_group *g, uint64_t *ret_lsn, const struct mk_store_entry *e);
-int mk_store_set_term(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t term, uint64_t vote);
+[[nodiscard]] int mk_store_append(struct mk_store_group *g, uint64_t *ret_lsn,
+                                  const struct mk_store_entry *e);
+[[nodiscard]] int mk_store_set_term(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t term,
+                                    uint64_t vote);
 /** n = 0 removes the fact. */
-int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
-                 struct mk_bytes value);
+[[nodiscard]] int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
+                               struct mk_bytes value);
+/** The same for a value that cannot exceed the limit, which is asserted. A dead store ignores it
+ * and leaves *ret_lsn alone; mk_store_wait() and mk_store_status() then report the failure. */
+void mk_store_set(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
+                  struct mk_bytes value);
 /** From now on the group starts from the snapshot at index (its file must be durable;
  * see below), described by `description`. Entries below first_index are dropped.
  *
@@ -164,8 +171,9 @@ int mk_store_put(struct mk_store_group *g, uint64_t *ret_lsn, const char *key,
  *               below index, or `void_log`, all go and the log begins at index + 1.
  *
  * When it is durable, older snapshot files of the group are removed. */
-int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t index,
-                          struct mk_bytes description, uint64_t first_index, bool void_log);
+[[nodiscard]] int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t index,
+                                        struct mk_bytes description, uint64_t first_index,
+                                        bool void_log);
 /** Entries of one group that writes little would hold old slots for ever, and with them what
  * others wrote there. Once more than MK_STORE_SLOTS_FEW slots hold entries, cb is called, from the
  * loop, for groups whose entries hold the oldest: it may see to it that they go, by a snapshot
@@ -182,12 +190,12 @@ void mk_store_rewriting(struct mk_store_group *g);
 /** Forgets entries, term, vote and the reference to a snapshot, so that the log may go on at any
  * index. Facts stay, and snapshot files until a later one is referenced or the store opens again.
  */
-int mk_store_drop_log(struct mk_store_group *g);
+[[nodiscard]] int mk_store_drop_log(struct mk_store_group *g);
 /** Durably copies the log, which all groups share, and this group's snapshots into a new folder
  * that is at most two levels deep. The copy opens as a store. Blocks. MK_EIO, MK_ENOSPACE. */
-int mk_store_copy(const struct mk_store_group *g, const char *folder);
+[[nodiscard]] int mk_store_copy(const struct mk_store_group *g, const char *folder);
 /** Forgets the group: entries, facts, snapshots. g stays valid, and empty. */
-int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn);
+[[nodiscard]] int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn);
 
 /** Wait until everything up to lsn is durable.
  *
@@ -291,6 +299,7 @@ int mk_snap_each(struct mk_store_group *g, uint64_t index, uint64_t max,
                  int (*cb)(void *arg, struct mk_bytes chunk, struct mk_fault *reterr), void *arg,
                  struct mk_fault *reterr);
 /** The whole content; errors as above. */
-int mk_snap_load(struct mk_store_group *g, struct mk_buf *out, uint64_t max, uint64_t index);
+[[nodiscard]] int mk_snap_load(struct mk_store_group *g, struct mk_buf *out, uint64_t max,
+                               uint64_t index);
 
 #endif /* STORE_STORE_H */

@@ -201,10 +201,11 @@ int mk_begin(struct mk_store *s, struct mk_fault *reterr);
 /** Whose the store's own facts are: no group's id, which are hashes. */
 extern const struct mk_id mk_top_own;
 /** 0 with *ret zero where there is no such file. MK_ECORRUPT; MK_EIO. */
-int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr);
+[[nodiscard]] int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr);
 /** MK_ECORRUPT when the segment that was found newest (s->segment) is older than that, or there is
  * no note where the log says that it had one. */
-int mk_top_check(struct mk_store *s, const struct mk_top *top, struct mk_fault *reterr);
+[[nodiscard]] int mk_top_check(struct mk_store *s, const struct mk_top *top,
+                               struct mk_fault *reterr);
 /** Notes the segment that this opening goes on with, which is durable; blocks. */
 int mk_top_open(struct mk_store *s);
 /** Replaces the file, while no write to it is in flight; blocks. */
@@ -215,7 +216,7 @@ void mk_top_opened(struct mk_store *s);
 void mk_top_write(struct mk_store *s, void (*cb)(struct mk_write_sync *w, int status));
 
 /* recover.c */
-int mk_recover(struct mk_store *s, struct mk_fault *reterr);
+[[nodiscard]] int mk_recover(struct mk_store *s, struct mk_fault *reterr);
 
 /* append.c */
 void mk_append_init(struct mk_store *s);

@@ -104,7 +104,7 @@ void mk_top_opened(struct mk_store *s)
     const uint8_t yes = 1;
 
     if (!top_is_noted(s)) /* a store that is dead says so to all */
-        (void)mk_store_put(mk_store_group(s, &mk_top_own), NULL, FACT_NOTED, MK_BYTES(&yes, 1));
+        mk_store_set(mk_store_group(s, &mk_top_own), NULL, FACT_NOTED, MK_BYTES(&yes, 1));
 }
 
 int mk_top_check(struct mk_store *s, const struct mk_top *top, struct mk_fault *reterr)

@@ -16,7 +16,7 @@ struct mk_batch {
     struct mk_reader items; /* what mk_batch_next() has not given yet */
 };
 /** Checks all of m. 0; MK_ENOTFOUND: another kind of message; MK_EMALFORMED. */
-int mk_batch_read(struct mk_batch *ret, struct mk_bytes m);
+[[nodiscard]] int mk_batch_read(struct mk_batch *ret, struct mk_bytes m);
 /** The next of its n items, lent from m. */
 struct mk_bytes mk_batch_next(struct mk_batch *b);
 

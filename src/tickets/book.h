@@ -10,8 +10,8 @@ struct mk_admitter *mk_issuers_admitter(struct mk_issuers *view, const struct mk
 /** The entry of a revocation list that revokes every ticket of that bearer. */
 struct mk_b16 mk_revocation_of_bearer(const struct mk_peer *bearer);
 /** 0, or MK_EREFUSED: the ticket is revoked, or that cannot be ruled out. */
-int mk_issuers_check_revoked(struct mk_issuers *view, const struct mk_claims *c, uint64_t now_ms,
-                             struct mk_fault *reterr);
+[[nodiscard]] int mk_issuers_check_revoked(struct mk_issuers *view, const struct mk_claims *c,
+                                           uint64_t now_ms, struct mk_fault *reterr);
 
 /** cb is called when a root gets its first roster, before any of its tickets can be verified. */
 void mk_issuer_book_watch(struct mk_issuer_book *b, void (*cb)(void *arg, const struct mk_id *root),

@@ -14,9 +14,9 @@ void mk_quorum_message(struct mk_buf *out, const char *tag, const struct mk_id *
 
 /** 0, or MK_EREFUSED with the rule. Never verifies more signatures than the
  * roster has peers. */
-int mk_quorum_check(const struct mk_roster *roster, const struct mk_trust *trust,
-                    struct mk_bytes message, const struct mk_peer_signature *sigs, size_t n,
-                    struct mk_fault *reterr);
+[[nodiscard]] int mk_quorum_check(const struct mk_roster *roster, const struct mk_trust *trust,
+                                  struct mk_bytes message, const struct mk_peer_signature *sigs,
+                                  size_t n, struct mk_fault *reterr);
 
 /** Copies n shares into sorted (room for n), by peer. MK_EINVALID: none, or two
  * of one peer. */

@@ -249,14 +249,15 @@ int mk_uv_file_open(struct mk_env *e, struct mk_file **ret, const char *path,
                     enum mk_open_mode mode);
 void mk_uv_file_close(struct mk_file *f);
 int mk_uv_file_size(struct mk_file *f, uint64_t *ret);
-int mk_uv_file_read(struct mk_file *f, void *out, size_t n, uint64_t off, size_t *ret_n);
-int mk_uv_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off);
+[[nodiscard]] int mk_uv_file_read(struct mk_file *f, void *out, size_t n, uint64_t off,
+                                  size_t *ret_n);
+[[nodiscard]] int mk_uv_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off);
 int mk_uv_file_truncate(struct mk_file *f, uint64_t size);
-int mk_uv_file_sync(struct mk_file *f);
+[[nodiscard]] int mk_uv_file_sync(struct mk_file *f);
 int mk_uv_disk_rename(struct mk_env *e, const char *from, const char *to);
 int mk_uv_disk_unlink(struct mk_env *e, const char *path);
 int mk_uv_disk_mkdir(struct mk_env *e, const char *path);
-int mk_uv_disk_dir_sync(struct mk_env *e, const char *path);
+[[nodiscard]] int mk_uv_disk_dir_sync(struct mk_env *e, const char *path);
 int mk_uv_disk_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                         void *arg);
 int mk_uv_disk_dir_lock(struct mk_env *e);

@@ -71,7 +71,7 @@ static int place_leave(struct mk_env *base, const char *name, struct mk_bytes co
     if (!place_has_same_parent(e) && !place_has_sign(base, sign))
         return MK_EEXISTS;
     if (mkdir(e->dir, 0700) == 0)
-        (void)mk_files_sync_name(e->dir);
+        (void)mk_files_sync_name(e->dir); /* not every file system can */
     return mk_files_store(whole, 0, 0600, content, NULL);
 }
 

@@ -15,6 +15,8 @@
  * cover or does not like is refused, not TdxLocal. */
 #include "witness/witness_int.h"
 
+#include <internal/checked.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -60,7 +62,7 @@ static void judge_run_believe(struct judging *j, const struct mk_quote *q,
                               const struct mk_quote_verdict *v)
 {
     j->evidence.state = MK_EVIDENCE_GOOD;
-    j->evidence.expires_ms = v->expires_s > UINT64_MAX / 1000 ? UINT64_MAX : v->expires_s * 1000;
+    j->evidence.expires_ms = mk_mul_sat(v->expires_s, 1000);
     mk_measurements_of(&q->td, &j->evidence.measured);
     j->level = v->has_status ? MK_LEVEL_TDX_REMOTE : MK_LEVEL_TDX_LOCAL;
     j->published = mk_measurements_in(j->w->published, j->w->n_published, &q->td) >= 0;
@@ -83,7 +85,7 @@ static void judge_run_verify(struct judging *j)
         return;
     }
     mk_quote_verify(w->root, covered ? w->collateral : NULL, &q, &w->policy, j->now_s, &v);
-    j->evidence.from_ms = v.from_s > UINT64_MAX / 1000 ? UINT64_MAX : v.from_s * 1000;
+    j->evidence.from_ms = mk_mul_sat(v.from_s, 1000);
     if (!v.ok)
         judge_run_refused(j, v.reason);
     else if (memcmp(mk_quote_report_data(&q), j->data, sizeof j->data) != 0)

@@ -61,7 +61,7 @@ static void test_evm(void **state)
         sig[64] -= 27;
         assert_int_equal(mk_evm_recover(who, digest.b, sig), MK_EMALFORMED);
         sig[64] = 28 - sig[64]; /* with -s, the second form of the same signature */
-        mk_scalar_decode(&mk_secp256k1, &s, sig + 32);
+        assert_int_equal(mk_scalar_decode(&mk_secp256k1, &s, sig + 32), 0);
         mk_scalar_do(&mk_secp256k1, &s, &(struct mk_scalar){0}, '-', &s);
         mk_scalar_encode(&mk_secp256k1, sig + 32, &s);
         assert_int_equal(mk_evm_recover(who, digest.b, sig), MK_EMALFORMED);

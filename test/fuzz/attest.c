@@ -125,7 +125,7 @@ bool fuzz_x509(const uint8_t *p, size_t n)
         check_copied(cert.sgx, p, n);
         FUZZ_CHECK(strlen(mk_x509_common_name(cert.subject, name)) < sizeof name);
         if (cert.sgx.p != NULL)
-            mk_x509_platform_parse(&platform, cert.sgx, &fault);
+            (void)mk_x509_platform_parse(&platform, cert.sgx, &fault); /* either verdict will do */
         mk_x509_cert_done(&cert);
         accepted = true;
     }
@@ -165,7 +165,7 @@ bool fuzz_collateral(const uint8_t *p, size_t n)
     uint64_t generation;
     int rv;
 
-    mk_pieces_read(pieces, doc, &fault);
+    (void)mk_pieces_read(pieces, doc, &fault); /* either verdict will do */
     root = root_among(pieces);
     c = mk_collateral_new(root);
     fault.text[0] = '\0';

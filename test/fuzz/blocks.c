@@ -81,7 +81,7 @@ bool fuzz_blinded_block(const uint8_t *p, size_t n)
     if (accepted) {
         uint64_t gas = 0;
 
-        web_get_u64(&gas, header, "gas_used");
+        (void)web_get_u64(&gas, header, "gas_used"); /* what the input lacks stays zero */
         json_object_set(body, "header", header);
         FUZZ_CHECK(relay_body_has(&h, &roots, body));
         json_object_set_new(header, "gas_used", evm_json_decimal(gas ^ 1));

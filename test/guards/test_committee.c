@@ -285,7 +285,7 @@ static void test_only_a_quorum_of_members_refutes_a_founding(void **state)
 
     (void)state;
     start_on_raft();
-    mk_store_put(g->disk, NULL, FACT_SEALED, MK_BYTES(NULL, 0));
+    assert_int_equal(mk_store_put(g->disk, NULL, FACT_SEALED, MK_BYTES(NULL, 0)), 0);
     g->found.is_new = true;
     was_up = member(STRANGER)->up;
     member(STRANGER)->up = true;

@@ -5,6 +5,7 @@
 #include "group/group_int.h"
 #include "node/node.h"
 
+#include <internal/assert.h>
 #include <mosaik/deployment.h>
 #include <mosaik/roster.h>
 #include <mosaik/stored.h>
@@ -324,8 +325,8 @@ static void committee_answered_cb(struct mk_exec *x, int status, const struct mk
     p->c->pending--;
     if (status == 0) {
         mk_encode(&copy, &mk_outcome_type, outcome);
-        mk_decode(&p->c->outcome, &mk_outcome_type,
-                  MK_BYTES(mk_arena_copy(arena, copy.p, copy.n), copy.n), arena, NULL);
+        MK_MUST(mk_decode(&p->c->outcome, &mk_outcome_type,
+                          MK_BYTES(mk_arena_copy(arena, copy.p, copy.n), copy.n), arena, NULL));
     } else if (fault != NULL) {
         p->c->fault = *fault;
     }

@@ -279,7 +279,8 @@ static void test_a_stranger_gets_nothing(void **state)
     ASK(BOB, "transferable", .ticket = ticket_by(SIGNERS, BOB), .check = true);
     ASK(SECOND, "transferable", .offer = offer(BOB, NONE, SECOND));
     ASK(BOB, "for another key", .offer = offered);
-    mk_decode(&forged.u.accept, &mk_issuer_accept_type, offered, &t.arena, NULL);
+    assert_int_equal(mk_decode(&forged.u.accept, &mk_issuer_accept_type, offered, &t.arena, NULL),
+                     0);
     forged.u.accept.transfer.to = t.peers[BOB];
     poll_signers(BOB, forged, "not the holder's");
     forged.u.accept.transfer.from = t.peers[THIRD];
@@ -287,7 +288,8 @@ static void test_a_stranger_gets_nothing(void **state)
     ASK(ANN, "must name the key", .ticket = first);
     certificate = ASK(SECOND, NULL, .offer = offered);
     ASK(BOB, "must name the key", .certificate = certificate, .ticket = first);
-    mk_decode(&unsigned_, &mk_transfer_certificate_type, certificate, &t.arena, NULL);
+    assert_int_equal(
+        mk_decode(&unsigned_, &mk_transfer_certificate_type, certificate, &t.arena, NULL), 0);
     unsigned_.transfer.to = t.peers[BOB];
     certificate = mk_encode_in(&t.arena, &mk_transfer_certificate_type, &unsigned_);
     ASK(BOB, "no quorum", .certificate = certificate, .ticket = first);
@@ -344,7 +346,8 @@ static void test_an_offer_continues_the_previous_transfer(void **state)
     struct mk_issuer_request honest = {mk_issuer_request_Accept}, forged;
 
     (void)state;
-    mk_decode(&honest.u.accept, &mk_issuer_accept_type, offered, &t.arena, NULL);
+    assert_int_equal(mk_decode(&honest.u.accept, &mk_issuer_accept_type, offered, &t.arena, NULL),
+                     0);
     forged = honest;
     forged.u.accept.transfer.number++;
     poll_signers(THIRD, forged, "not from the holder");
@@ -434,8 +437,9 @@ static void test_the_operator_keeps_control(void **state)
     third = ASK(THIRD, NULL, .certificate = to_third, .ticket = renewed);
     assert_true(admits(third, THIRD));
     /* What `tickets revoke --sub ANN` finds and revokes. */
-    mk_ledger_read(&t.parties[0].signer->ledger, &records, mk_ledger_shard_of(&t.peers[ANN]),
-                   now_ms() / 1000, NULL);
+    assert_int_equal(mk_ledger_read(&t.parties[0].signer->ledger, &records,
+                                    mk_ledger_shard_of(&t.peers[ANN]), now_ms() / 1000, NULL),
+                     0);
     assert_true(records.n == 1 && mk_peer_eq(&records.v[0].sub, &t.peers[ANN]));
     replace_list(&records.v[0].jti, 1);
     assert_false(admits(third, THIRD));

@@ -31,7 +31,7 @@ def install(folder):
 
 
 def headers(folder):
-    """each public header compiles alone, by what was installed"""
+    """each public header compiles alone, by what was installed, and a program may ignore results"""
     names = [os.path.relpath(p, ROOT + '/include') for p in glob.glob(ROOT + '/include/*/*.h')
              if not p.startswith(ROOT + '/include/internal/')]
     assert len(names) > 30, names
@@ -39,6 +39,14 @@ def headers(folder):
         frame.write(folder, f'{n}.c', f'#include <{name}>\n')
     must(*CC, '-std=c17', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'),
          *os.listdir(folder), cwd=folder)
+    careless = frame.write(folder, 'careless.c', '#include <mosaik/bytes.h>\nvoid f(char *p) { mk_unhex(p, 1, p, 2); }\n')
+    must(*CC, '-std=c23', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'), careless, cwd=folder)
+    checked = subprocess.run([*CC, '-std=c23', '-DMK_CHECK_RESULTS', '-Werror', '-fsyntax-only', *flags('--cflags'), careless],
+                             capture_output=True, text=True, check=False)
+    assert 'unused-result' in checked.stderr, checked.stderr
+    for name in glob.glob(prefix() + '/include/**/*.h', recursive=True):
+        with open(name, encoding='utf-8') as header:
+            assert '/pinned/' in name or '\n[[nodiscard]]' not in header.read(), f'{name} must use MK_NODISCARD'
     choice = frame.write(folder, 'choice.c', '#include <mosaik/datum.h>\n#define TABLE(F, S) F(S, Red, 0)\n'
                          'MK_CHOICE_DECLARE(color, TABLE)\nMK_CHOICE_DEFINE(color, TABLE)\n')
     must(*CC, '-Werror', '-fsyntax-only', *flags('--cflags'), '-Wmissing-field-initializers', choice, cwd=folder)

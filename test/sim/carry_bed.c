@@ -91,7 +91,7 @@ static void *member_boot(struct mk_env *e, unsigned node, void *arg)
     mk_env_vouch(e, &o.key->peer);
     assert_int_equal(mk_node_open(e, &m->node, &o, NULL), 0);
     if (m->loses_newest)
-        mk_store_remove(mk_store_group(m->node->store, &newest), NULL);
+        assert_int_equal(mk_store_remove(mk_store_group(m->node->store, &newest), NULL), 0);
     m->loses_newest = false;
     for (unsigned d = m->oldest; d <= m->newest; d++)
         member_add(m, d);

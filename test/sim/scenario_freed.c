@@ -75,7 +75,7 @@ static void test_a_copy_is_freed_only_for_a_certified_and_whole_successor(void *
     assert_false(frees(b, 0, 0, 0));
     next->stable_id.b[0] ^= 1;
     assert_true(frees(b, 0, 0, 0));
-    mk_store_set_damage(bed_group(b, 1, 1)->disk, NULL, "a bit has turned");
+    assert_int_equal(mk_store_set_damage(bed_group(b, 1, 1)->disk, NULL, "a bit has turned"), 0);
     assert_false(frees(b, 1, 0, 0));
     bed_free(b);
 }

@@ -5,6 +5,7 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/calls/transactions.h"
 
+#include <internal/assert.h>
 #include <mosaik/consistency.h>
 #include <mosaik/range_read.h>
 
@@ -102,7 +103,8 @@ static struct door_range ranges_decode(const struct ranges_page *page, struct mk
 {
     struct mk_page_proof p = {0};
 
-    mk_page_proof_decode(&p, mk_arena_bytes(arena, mk_buf_bytes(&page->proof)), arena, NULL);
+    MK_MUST(
+        mk_page_proof_decode(&p, mk_arena_bytes(arena, mk_buf_bytes(&page->proof)), arena, NULL));
     return (struct door_range){
         .proof = {mk_answer_proof_Range, .u.range = {.record = p.record,
                                                      .chain = {p.chain.v, p.chain.n},

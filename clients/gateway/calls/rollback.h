@@ -12,6 +12,6 @@ void door_rollback_detect(struct door_surface *s);
 /** The same after a read that needs no copy has ended with err. */
 void door_rollback_note(struct door_component *k, int err, const struct mk_fault *fault);
 /** Fails the call and returns false if the component is marked. */
-bool door_rollback_check(struct door_call *c, const struct door_component *k);
+[[nodiscard]] bool door_rollback_check(struct door_call *c, const struct door_component *k);
 
 #endif

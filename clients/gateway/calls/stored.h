@@ -6,7 +6,7 @@
 #include "gateway/calls/call.h"
 
 /** {tool, arguments, worker, worker_named?, as_0_2, from_shell}; given. */
-json_t *door_call_store(const struct door_call *c);
+[[nodiscard]] json_t *door_call_store(const struct door_call *c);
 /** Starts such a call as confirmed, with a copy of its arguments. They were checked and scoped when
  * it was stored, so the tool's `prepare` does not run again. This sets all of *r but `done`. */
 struct door_call *door_call_start_stored(struct door *d, struct door_request *r,

@@ -56,8 +56,9 @@ struct door_found {
 /** name is the argument's, for messages. */
 bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref);
 /** Decodes a stream's item, if it is held and the stream is declared as spec is. */
-bool door_decode(void *ret, const struct door_surface *s, const struct mk_surface_spec *spec,
-                 uint64_t index, struct mk_arena *a);
+[[nodiscard]] bool door_decode(void *ret, const struct door_surface *s,
+                               const struct mk_surface_spec *spec, uint64_t index,
+                               struct mk_arena *a);
 /** The pointers of `first` (may be NULL) and of the refs that the argument `cites` names. */
 bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first,
                 const json_t *refs);

@@ -81,7 +81,8 @@ static int tickets_gather(struct door *d, struct wallet *ret, bool strict, struc
         if (tickets_load(d, &ticket, path, a, NULL) == 0)
             json_object_set_new_nocheck(d->upkeep.named_tickets, path, web_json_hex(ticket));
         else
-            web_unhex(&ticket, web_str(last), a);
+            /* Without an earlier ticket it stays empty. */
+            (void)web_unhex(&ticket, web_str(last), a);
         rv = rv != 0 ? rv : tickets_put(ret, ticket, reterr);
     }
     json_decref(paths);

@@ -14,7 +14,7 @@ int door_relay_stdio(struct coa_tool *t, const struct door_options *o);
 int door_relay_http(struct coa_tool *t, const struct door_options *o, const char *const *options);
 int door_daemon_run(struct coa_tool *t, const struct door_options *o);
 int door_daemon_status(struct coa_tool *t);
-int door_check_commit(struct coa_tool *t, const struct door_options *o);
+[[nodiscard]] int door_check_commit(struct coa_tool *t, const struct door_options *o);
 int door_invoke(struct coa_tool *t);
 /** Calls attach with FILE, or fetch or detach with ID, and prints the id or the path alone. */
 int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const char *tool);
@@ -32,7 +32,7 @@ int door_stop_if_unused(struct mk_env *loop, const char *home, struct mk_fault *
 /** `agent resync HOME`; returns an exit status. */
 int door_resync(struct coa_tool *t);
 /** The command `check trial` (trial.c); returns an exit status. */
-int door_check_trial(struct door *d, struct coa_tool *t);
+[[nodiscard]] int door_check_trial(struct door *d, struct coa_tool *t);
 /** `agent page`. It is a client of the gateway, so the page keeps its address when that is
  * replaced. tools/page_data.c supplies the data, and page/ has what runs in the browser. */
 int door_page_serve(struct coa_tool *t, const struct door_options *o);

@@ -15,7 +15,8 @@ struct door_trial_record {
 bool door_trial_report(struct agent_trial *ret, const struct voice_act *act);
 /** Needs no network. MK_EMALFORMED: it is no record; MK_EREFUSED, MK_ESIGNATURE: a part of it is
  * not what was certified, and reterr names that part. */
-int door_trial_record_check(const struct door_catalog *c, struct door_trial_record *ret,
-                            const json_t *record, struct mk_fault *reterr);
+[[nodiscard]] int door_trial_record_check(const struct door_catalog *c,
+                                          struct door_trial_record *ret, const json_t *record,
+                                          struct mk_fault *reterr);
 
 #endif

@@ -174,7 +174,8 @@ static void door_digest_home(struct door *d)
 {
     struct mk_bytes text = {0};
 
-    door_read_file(d, &text, door_home_file(d, "agent.toml"), NULL);
+    /* An unreadable file counts as an empty one. */
+    (void)door_read_file(d, &text, door_home_file(d, "agent.toml"), NULL);
     door_digest(d, text);
     door_digest(d, MK_BYTES(&d->key.peer, sizeof d->key.peer));
 }

@@ -43,7 +43,8 @@ static struct mk_id upkeep_hash(struct door *d, const char *path)
     struct mk_buf text = {0};
     struct mk_id hash;
 
-    mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, NULL);
+    /* An unreadable file counts as an empty one. */
+    (void)mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, NULL);
     hash = mk_hash(mk_buf_bytes(&text));
     mk_buf_done(&text);
     return hash;

@@ -6,8 +6,8 @@
 
 /** Takes `prefix`, `from`, `to`, `reverse` and `limit`, and the cursor of `after`, which may be
  * NULL. *ret is lent from a. Returns NULL, or the name of the argument that does not fit. */
-const char *door_bounds_parse(struct mk_range *ret, const struct door_surface *s,
-                              const json_t *arguments, const struct door_ref *after,
-                              struct mk_arena *a);
+[[nodiscard]] const char *door_bounds_parse(struct mk_range *ret, const struct door_surface *s,
+                                            const json_t *arguments, const struct door_ref *after,
+                                            struct mk_arena *a);
 
 #endif

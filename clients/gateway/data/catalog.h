@@ -108,8 +108,8 @@ json_t *door_stored_value(const struct door_surface *s, struct mk_bytes stored);
 /** Bytes as a string if they are UTF-8, else as {hex}. Given. */
 json_t *door_body(struct mk_bytes b);
 /** The stored key that a text stands for; lent from a. false: it is no key of that surface. */
-bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s, struct mk_str text,
-                    struct mk_arena *a);
+[[nodiscard]] bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s,
+                                  struct mk_str text, struct mk_arena *a);
 
 #define DOOR_CITES_MAX 64u
 struct door_pointers {
@@ -150,8 +150,8 @@ const struct door_component *door_legend_member(const struct door_catalog *c, co
  * has `certified`, the number of items shown, their `signers`, and the roster's size as `members`.
  * `names` has the part of its legend that neither the proof nor the files bear out, if any.
  * MK_EMALFORMED: it is no result; any other error names what was not certified. */
-int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
-                      struct mk_fault *reterr);
+[[nodiscard]] int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
+                                    struct mk_fault *reterr);
 /** Appends its verdict as lines for people, without the last line's end. */
 void door_answer_describe(struct mk_buf *out, const json_t *verdict);
 /** As door_answer_check(), but it returns the verified proof, lent from arena, and its surface. */

@@ -37,9 +37,10 @@ bool door_envelope_encrypt(struct mk_bytes *ret_body, const struct door_envelope
                            struct mk_arena *a);
 /** *ret is lent from a. False: the message is not from or to `own`, or its body is damaged or was
  * copied from another message. The caller verifies the message's signature. */
-bool door_envelope_decrypt(struct door_envelope *ret, const struct workspace_letter *message,
-                           const struct mk_id *deployment, const struct mk_key *own,
-                           struct mk_arena *a);
+[[nodiscard]] bool door_envelope_decrypt(struct door_envelope *ret,
+                                         const struct workspace_letter *message,
+                                         const struct mk_id *deployment, const struct mk_key *own,
+                                         struct mk_arena *a);
 
 bool door_file_is_private(struct mk_bytes file);
 /** Replaces a file's content by its ciphertext. The result borrows name. */
@@ -48,6 +49,7 @@ struct door_file_key door_file_encrypt(struct mk_buf *io, struct mk_str name,
 /** Is it the one key and name with which the file was encrypted? Only the header is read. */
 bool door_file_key_fits(const struct door_file_key *k, struct mk_bytes file);
 /** Appends the plaintext to out. False: the key does not fit, or the file is damaged. */
-bool door_file_decrypt(struct mk_buf *out, const struct door_file_key *k, struct mk_bytes file);
+[[nodiscard]] bool door_file_decrypt(struct mk_buf *out, const struct door_file_key *k,
+                                     struct mk_bytes file);
 
 #endif

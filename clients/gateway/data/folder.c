@@ -21,7 +21,7 @@ static void folder_sync_parent(const char *path)
     DIR *folder = opendir(dirname(copy));
 
     if (folder != NULL) {
-        mk_os_sync(dirfd(folder));
+        (void)mk_os_sync(dirfd(folder)); /* some file systems cannot sync a folder */
         closedir(folder);
     }
     mk_free(copy);

@@ -15,7 +15,7 @@ int door_folder_make(const char *path, struct mk_fault *reterr);
 int door_folder_make_secret(const char *path, struct mk_fault *reterr);
 /** Call it before writing to an agent's or a host's directory. MK_EREFUSED: it is another user's,
  * who could not read the new files. */
-int door_folder_check_user(const char *path, struct mk_fault *reterr);
+[[nodiscard]] int door_folder_check_user(const char *path, struct mk_fault *reterr);
 /** The paths in a folder that are not hidden, as a sorted list; given. Empty without the folder. */
 json_t *door_folder_list(const char *path);
 

@@ -32,8 +32,8 @@ struct door_route {
     bool reverse, proof, certified, one_member, complete, runtime, boundaries, indexes;
 };
 /** MK_ENOTFOUND: there is no such route. MK_EMALFORMED: a bad escape or parameter. */
-int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_arena *a,
-                     struct mk_fault *reterr);
+[[nodiscard]] int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_arena *a,
+                                   struct mk_fault *reterr);
 
 /** The methods of a target's route, as the header Allow lists them. NULL: there is no such route.
  */
@@ -57,7 +57,7 @@ bool door_selection_has(const struct door_selection *s, const struct mk_surface_
 /** A stored key's place, as mk_archive_entry_after() defines it. */
 struct mk_sort_key door_place_of(const struct mk_surface_spec *spec, struct mk_bytes key);
 /** Parses the hex of a place. */
-bool door_place_parse(struct mk_sort_key *ret, struct mk_str hex);
+[[nodiscard]] bool door_place_parse(struct mk_sort_key *ret, struct mk_str hex);
 
 /* What a watcher has received. An event's id is its encoding in base64url. */
 #define DOOR_POSITION_TABLE(F, S)                                          \
@@ -70,6 +70,7 @@ bool door_place_parse(struct mk_sort_key *ret, struct mk_str hex);
 MK_STRUCT_DECLARE(door_position, DOOR_POSITION_TABLE)
 
 void door_position_put(struct mk_buf *out, const struct door_position *p);
-bool door_position_parse(struct door_position *ret, struct mk_str id, struct mk_arena *a);
+[[nodiscard]] bool door_position_parse(struct door_position *ret, struct mk_str id,
+                                       struct mk_arena *a);
 
 #endif

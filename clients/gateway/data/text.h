@@ -15,7 +15,7 @@
 json_t *door_base64(struct mk_bytes b);
 json_t *door_base64url(struct mk_bytes b);
 /** As web_parse(), but any value, whose strings may hold zero bytes. NULL: it is none. */
-json_t *door_parse(struct mk_bytes text);
+[[nodiscard]] json_t *door_parse(struct mk_bytes text);
 /** Appends the canonical form of RFC 8785. */
 void door_canonical(struct mk_buf *out, const json_t *v);
 /** Bytes of the compact form. */
@@ -33,7 +33,7 @@ struct door_ref {
 /** "component:surface", both escaped; lent from a. */
 const char *door_surface_name(struct mk_str component, struct mk_str surface, struct mk_arena *a);
 json_t *door_ref(const char *surface, uint64_t index, const struct mk_id *commit);
-bool door_ref_parse(struct door_ref *ret, struct mk_str text);
+[[nodiscard]] bool door_ref_parse(struct door_ref *ret, struct mk_str text);
 bool door_ref_names(const struct door_ref *r, const struct mk_id *commit);
 
 /* --- showing ---------------------------------------------------------------------------------- */

@@ -65,7 +65,7 @@ bool door_autostart_remove(const char *dir)
     const bool removed = path != NULL && unlink(path) == 0;
 
     if (removed)
-        (void)mk_files_sync_name(path);
+        (void)mk_files_sync_name(path); /* not every file system can */
     mk_arena_done(&a);
     return removed;
 }

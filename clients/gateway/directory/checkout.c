@@ -23,7 +23,8 @@ static const char *checkout_link(struct mk_env *loop, const char *file, const ch
     struct mk_buf text = {0};
     struct mk_str link;
 
-    mk_files_read(loop, &text, file, 0, PATH_MAX, NULL);
+    /* An unreadable file links nowhere. */
+    (void)mk_files_read(loop, &text, file, 0, PATH_MAX, NULL);
     link = mk_arena_keep(a, &text);
     return link.n > 0 && mk_str_skip(&link, label) ? mk_files_beside(a, file, mk_str_trim(link))
                                                    : NULL;

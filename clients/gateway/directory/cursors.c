@@ -80,7 +80,8 @@ json_t *door_cursors_load(struct mk_env *loop, const char *home, const char *wor
     } else {
         cursors = *worker != '\0' ? cursors_of_new_worker(loop, home, &arena) : json_object();
         if (mk_files_exists(loop, home, 0)) /* a deleted agent directory must not come back */
-            door_state_save(loop, path, cursors, NULL);
+            /* A position that is not stored only makes news repeat. */
+            (void)door_state_save(loop, path, cursors, NULL);
     }
     mk_arena_done(&arena);
     return cursors;
@@ -92,10 +93,11 @@ static void cursors_snapshot(struct mk_env *loop, const char *home, json_t *curs
     json_t *recent = door_state_load(loop, mk_files_join(a, home, RECENT));
 
     if (cursors_are_a_day_old(loop, recent)) {
-        door_state_save(loop, mk_files_join(a, home, OLDER), recent, NULL);
+        /* A position that is not stored only makes news repeat. */
+        (void)door_state_save(loop, mk_files_join(a, home, OLDER), recent, NULL);
         cursors_advance_to(recent, cursors, a);
         web_set_number(recent, "saved_ms", mk_wall_ms(loop));
-        door_state_save(loop, mk_files_join(a, home, RECENT), recent, NULL);
+        (void)door_state_save(loop, mk_files_join(a, home, RECENT), recent, NULL);
     }
     json_decref(recent);
 }
@@ -120,8 +122,9 @@ static void cursors_merge(struct mk_env *loop, const char *path, json_t *cursors
     json_t *before = json_copy(cursors), *other = door_state_load(loop, from);
 
     cursors_advance_to(cursors, other, a);
+    /* A position that is not stored only makes news repeat. */
     if (!json_equal(cursors, before))
-        door_state_save(loop, path, cursors, NULL);
+        (void)door_state_save(loop, path, cursors, NULL);
     json_decref(before);
     json_decref(other);
     json_decref(cursors);

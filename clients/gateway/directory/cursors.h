@@ -22,8 +22,8 @@ json_t *door_cursors_load(struct mk_env *loop, const char *home, const char *wor
 /** Were they ever loaded? */
 bool door_cursors_exist(struct mk_env *loop, const char *home, const char *worker);
 /** Fails as mk_files_write(). */
-int door_cursors_save(struct mk_env *loop, const char *home, const char *worker, json_t *cursors,
-                      struct mk_fault *reterr);
+[[nodiscard]] int door_cursors_save(struct mk_env *loop, const char *home, const char *worker,
+                                    json_t *cursors, struct mk_fault *reterr);
 /** Moves the furthest positions forward to the worker's. */
 void door_cursors_publish(struct mk_env *loop, const char *home, const char *worker);
 /** Moves a worker's positions forward to another worker's, or to the furthest if that is NULL. */

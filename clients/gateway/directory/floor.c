@@ -38,7 +38,8 @@ void door_floor_open(struct door *d)
 
     if (d->home.node == NULL)
         return;
-    door_read_file(d, &text, door_home_file(d, "arrival.json"), NULL);
+    /* Only an agent that has moved has this file. */
+    (void)door_read_file(d, &text, door_home_file(d, "arrival.json"), NULL);
     arrival = text.n > 0 ? door_parse(text) : NULL;
     mk_network_substitute_score(d->net, &d->home.reader_key.peer, &d->key.peer);
     if (mk_peer_unhex(&peer, web_get_str(arrival, "reader")) == 0) /* its predecessor's */

@@ -22,9 +22,9 @@ json_t *door_mandate(struct door *d, struct mk_fault *reterr);
 /** Does the mandate have `offline = true` now? */
 bool door_may_work_offline(struct door *d);
 /** MK_EINVALID: it is no HOME. */
-int door_home_check(const char *path, struct mk_fault *reterr);
+[[nodiscard]] int door_home_check(const char *path, struct mk_fault *reterr);
 /** Reads the key and the constitution. */
-int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 /** Starts the component. Its node's network becomes the door's. */
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
 /** A path in HOME; lent until the door closes. */
@@ -32,13 +32,14 @@ const char *door_home_file(struct door *d, const char *name);
 /** door_folder_list() of a folder in HOME; empty for a guest. */
 json_t *door_home_list(const struct door *d, const char *name);
 /** Reads a small file, which is lent for as long. Fails as mk_files_read(). */
-int door_read_file(struct door *d, struct mk_bytes *ret, const char *path, struct mk_fault *reterr);
+[[nodiscard]] int door_read_file(struct door *d, struct mk_bytes *ret, const char *path,
+                                 struct mk_fault *reterr);
 /** Reads operator.key, which is in memory only while it signs. MK_EINVALID: it is another's. */
 int door_operator_key(struct door *d, struct mk_key *ret, struct mk_fault *reterr);
 
 /* --- deployments (hosting.c) ------------------------------------------------------------------ */
 
-int door_hosting_read(struct door *d, struct mk_fault *reterr);
+[[nodiscard]] int door_hosting_read(struct door *d, struct mk_fault *reterr);
 int door_hosting_start(struct door *d, struct mk_fault *reterr);
 /** Founds and announces the agent or its shadow with these [{name, value}], unless it has them. */
 int door_hosting_deploy(struct door *d, bool shadow, json_t *params, struct mk_fault *reterr);

@@ -80,8 +80,9 @@ static struct mk_deployment hosting_plan_record(struct door *d, const struct doo
     struct mk_deployment next, old = {0};
     struct mk_buf file = {0};
 
+    /* A malformed record counts as a missing one. */
     if (mk_files_read(d->loop, &file, hosting_record_path(d, k), 0, COA_FILE_MAX, NULL) == 0)
-        mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&file), &d->catalog.arena, NULL);
+        (void)mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&file), &d->catalog.arena, NULL);
     next =
         (struct mk_deployment){r->stable_id,   h->ids.organism_id, h->ids.content_hash,
                                old.version,    h->roster,          {r->addresses, r->n_addresses},

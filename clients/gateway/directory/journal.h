@@ -27,7 +27,8 @@ int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *p
                       void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr);
 /** The line is durable when this returns 0. MK_EIO: it is not in the journal, and a later call may
  * succeed. */
-int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr);
+[[nodiscard]] int door_journal_append(struct door_journal *j, const json_t *line,
+                                      struct mk_fault *reterr);
 /** Appends a line about something that has already happened. If that fails, the line stays in
  * memory, and is written before any later one. */
 void door_journal_append_or_defer(struct door_journal *j, const json_t *line);

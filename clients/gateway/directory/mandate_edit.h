@@ -17,7 +17,7 @@ int door_mandate_set_offline(struct mk_buf *io_text, const char *file, bool on,
 /** Does the text have that key, with either value? */
 bool door_mandate_names_offline(struct mk_bytes text);
 /** As door_mandate_set_offline(), for the key `keep_tasks`, which 0.5.0 refuses. */
-int door_mandate_set_keep_tasks(struct mk_buf *io_text, const char *file, bool on,
-                                struct mk_fault *reterr);
+[[nodiscard]] int door_mandate_set_keep_tasks(struct mk_buf *io_text, const char *file, bool on,
+                                              struct mk_fault *reterr);
 
 #endif

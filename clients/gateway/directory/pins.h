@@ -20,14 +20,16 @@ struct door_pin {
  */
 const char *door_pin_name(struct mk_arena *a, struct mk_str name);
 /** MK_ENOTFOUND: the name has no pin. A pin that cannot be read is all zero, and matches no key. */
-int door_pin_read(struct mk_env *loop, struct door_pin *ret, const char *home, struct mk_str name);
+[[nodiscard]] int door_pin_read(struct mk_env *loop, struct door_pin *ret, const char *home,
+                                struct mk_str name);
 /** Fails as mk_files_write(), whose flags it takes. */
-int door_pin_write(struct mk_env *loop, const char *home, struct mk_str name,
-                   const struct door_pin *pin, unsigned flags, struct mk_fault *reterr);
+[[nodiscard]] int door_pin_write(struct mk_env *loop, const char *home, struct mk_str name,
+                                 const struct door_pin *pin, unsigned flags,
+                                 struct mk_fault *reterr);
 /** Pins the key unless the name has a pin. MK_ESTALE: that pin differs or cannot be read. Else it
  * fails as mk_files_write(). */
-int door_pin_check(struct mk_env *loop, const char *home, struct mk_str name,
-                   const struct mk_peer *key, struct mk_fault *reterr);
+[[nodiscard]] int door_pin_check(struct mk_env *loop, const char *home, struct mk_str name,
+                                 const struct mk_peer *key, struct mk_fault *reterr);
 /** The keys by name; given. */
 json_t *door_pins(struct mk_env *loop, const char *home);
 
@@ -37,8 +39,8 @@ json_t *door_pins(struct mk_env *loop, const char *home);
 /** The changes by door_pin_name(); given. */
 json_t *door_pin_changes_load(struct mk_env *loop, const char *home);
 /** Only the gateway calls this. Fails as mk_files_write(). */
-int door_pin_changes_save(struct mk_env *loop, const char *home, const json_t *changes,
-                          struct mk_fault *reterr);
+[[nodiscard]] int door_pin_changes_save(struct mk_env *loop, const char *home,
+                                        const json_t *changes, struct mk_fault *reterr);
 /** Is it old, and that key's membership over? Then nobody needs to be told any more. */
 bool door_pin_change_has_expired(struct mk_env *loop, const json_t *change);
 /** The rows of the changes that the owner has yet to accept; given. NULL: there is none. */

@@ -17,7 +17,8 @@ json_t *door_purse_new(void);
 /** Judges a step: {do: "earn", id, amount, share_bps}, {do: "hold", id, amount, part} or
  * {do: "pay", id, amount}. MK_EEXISTS: it was done before; MK_EREFUSED and MK_EINVALID with the
  * rule. */
-int door_purse_check(const json_t *purse, const json_t *step, struct mk_fault *reterr);
+[[nodiscard]] int door_purse_check(const json_t *purse, const json_t *step,
+                                   struct mk_fault *reterr);
 /** Applies a step that passed the check. Paying returns the rest of the hold to its part. */
 void door_purse_apply(json_t *purse, json_t *step);
 

@@ -166,8 +166,9 @@ void door_queue_name(struct mk_env *loop, json_t *io_entry, const json_t *entrie
     uint64_t number = 0;
     uint32_t id;
 
+    /* A name without a number counts as 0. */
     if (last.n > 0)
-        mk_str_u64(&number, mk_str_cut(&last, '-'), INT64_MAX);
+        (void)mk_str_u64(&number, mk_str_cut(&last, '-'), INT64_MAX);
     mk_entropy(loop, &id, sizeof id);
     json_object_set_new(io_entry, "change", json_sprintf("q-%08x", id));
     json_object_set_new(io_entry, "file", json_sprintf("%012" PRIu64 "-%08x.json", number + 1, id));
@@ -221,7 +222,8 @@ bool door_queue_remove(struct mk_env *loop, const char *home, const json_t *entr
     bool removed;
 
     mk_files_remove(loop, path, 0);
-    mk_files_sync_name(path);
+    /* The entry is gone for this process even if the folder cannot be synced. */
+    (void)mk_files_sync_name(path);
     removed = !mk_files_exists(loop, path, 0);
     mk_arena_done(&a);
     return removed;

@@ -36,17 +36,18 @@
  * `damaged`. If key is NULL, messages lack their arguments. */
 json_t *door_queue_load(struct mk_env *loop, const char *home, const struct mk_key *key);
 /** The same for a command, with the key in that directory. Fails if the key cannot be read. */
-int door_queue_load_with_key(struct mk_env *loop, json_t **ret, const char *home,
-                             struct mk_fault *reterr);
+[[nodiscard]] int door_queue_load_with_key(struct mk_env *loop, json_t **ret, const char *home,
+                                           struct mk_fault *reterr);
 /** One such entry; given. name is its file's, as door_queue_name() makes it. */
-json_t *door_queue_parse(const char *name, struct mk_bytes text, const struct mk_key *key);
+[[nodiscard]] json_t *door_queue_parse(const char *name, struct mk_bytes text,
+                                       const struct mk_key *key);
 /** Deletes what a crash has left of unfinished writes. Only the gateway may call it. */
 void door_queue_remove_leftovers(struct mk_env *loop, const char *home);
 /** Gives a new entry its `change` and `file`, behind those of `entries`. */
 void door_queue_name(struct mk_env *loop, json_t *io_entry, const json_t *entries);
 /** Fails as mk_files_write(). */
-int door_queue_save(struct mk_env *loop, const char *home, const struct mk_key *key, json_t *entry,
-                    struct mk_fault *reterr);
+[[nodiscard]] int door_queue_save(struct mk_env *loop, const char *home, const struct mk_key *key,
+                                  json_t *entry, struct mk_fault *reterr);
 /** For any file that comes from a backup. If it is a waiting message, makes that undelivered and
  * returns true. */
 bool door_queue_hold_restored(struct mk_buf *io_text, const char *path);

@@ -59,7 +59,8 @@ static void repositories_store(struct repositories_entry *e, json_t *facts)
     if (json_object_size(stored) >= REPOSITORIES_STORED_MAX)
         json_object_del(stored, json_object_iter_key(json_object_iter(stored)));
     json_object_set(stored, e->key, facts);
-    door_state_save(e->all->door->loop, repositories_path(e->all->door, &a), stored, NULL);
+    /* It is a cache of what git says. */
+    (void)door_state_save(e->all->door->loop, repositories_path(e->all->door, &a), stored, NULL);
     mk_arena_done(&a);
 }
 
@@ -141,7 +142,8 @@ static struct mk_id repositories_stamp(struct mk_env *loop, bool *ret_may_opt_in
     struct stat st = {0};
     struct mk_id stamp;
 
-    mk_files_read(loop, &config, path, 0, COA_FILE_MAX, NULL);
+    /* An unreadable file counts as an empty one. */
+    (void)mk_files_read(loop, &config, path, 0, COA_FILE_MAX, NULL);
     (void)stat(path, &st);
     mk_buf_printf(&config, "\n%llu %lld", (unsigned long long)st.st_ino, (long long)st.st_mtime);
     stamp = mk_hash(mk_buf_bytes(&config));

@@ -17,7 +17,8 @@ struct mk_env;
 int door_roots_remember(struct mk_env *loop, const char *dir, struct coa_contacts contacts,
                         struct mk_fault *reterr);
 /** *ret is the list of stored paths, given; NULL if there is no such file. */
-int door_roots_read(struct mk_env *loop, json_t **ret, const char *dir, struct mk_fault *reterr);
+[[nodiscard]] int door_roots_read(struct mk_env *loop, json_t **ret, const char *dir,
+                                  struct mk_fault *reterr);
 /** Makes this process trust the stored certificates too. */
 int door_roots_recall(struct mk_env *loop, const char *dir, struct mk_fault *reterr);
 

@@ -18,8 +18,8 @@ struct door_segment_piece {
 };
 
 /** Fills an empty buffer. False: it is not there, or damaged. */
-bool door_segment_cache_read(const struct door *d, struct mk_buf *out,
-                             const struct door_segment_piece *p);
+[[nodiscard]] bool door_segment_cache_read(const struct door *d, struct mk_buf *out,
+                                           const struct door_segment_piece *p);
 /** Keeps a verified segment, of an archive that has so many. A failure is ignored. */
 void door_segment_cache_write(const struct door *d, uint32_t segment, uint32_t segments,
                               struct mk_bytes content);

@@ -27,7 +27,9 @@ static void served_read_journal(struct door *d, json_t *io)
 {
     struct mk_buf text = {0};
 
-    mk_files_read(d->loop, &text, door_home_file(d, "acts.jsonl"), 0, JOURNAL_BYTES_MAX, NULL);
+    /* A gateway that has not acted yet has no journal. */
+    (void)mk_files_read(d->loop, &text, door_home_file(d, "acts.jsonl"), 0, JOURNAL_BYTES_MAX,
+                        NULL);
     for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;) {
         json_t *record = door_parse(mk_str_bytes(mk_str_cut(&rest, '\n')));
 
@@ -60,7 +62,8 @@ static bool served_is_ignored_by_git(struct door *d)
 {
     struct mk_bytes rules = {0};
 
-    door_read_file(d, &rules, door_home_file(d, ".gitignore"), NULL);
+    /* A missing file ignores nothing. */
+    (void)door_read_file(d, &rules, door_home_file(d, ".gitignore"), NULL);
     for (struct mk_str rest = mk_bytes_str(rules); rest.n > 0;) {
         if (mk_str_is(mk_str_cut(&rest, '\n'), "*"))
             return true;

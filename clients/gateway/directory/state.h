@@ -10,7 +10,7 @@ const char *door_state_path(struct mk_arena *a, const char *home, const char *fo
 /** An object; given. It is empty if the file is missing or damaged. */
 json_t *door_state_load(struct mk_env *loop, const char *path);
 /** Fails as mk_files_write(). */
-int door_state_save(struct mk_env *loop, const char *path, const json_t *state,
-                    struct mk_fault *reterr);
+[[nodiscard]] int door_state_save(struct mk_env *loop, const char *path, const json_t *state,
+                                  struct mk_fault *reterr);
 
 #endif

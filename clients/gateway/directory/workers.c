@@ -29,8 +29,9 @@ static void workers_save(struct door *d)
 {
     struct mk_arena arena = {0};
 
-    door_state_save(d->loop, mk_files_join(&arena, d->home.path, WORKERS_FILE_NAME),
-                    d->workers.worktrees, NULL);
+    /* The names stay in memory, and the next change stores them again. */
+    (void)door_state_save(d->loop, mk_files_join(&arena, d->home.path, WORKERS_FILE_NAME),
+                          d->workers.worktrees, NULL);
     mk_arena_done(&arena);
 }
 

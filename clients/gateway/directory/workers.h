@@ -43,7 +43,7 @@ void door_workers_open(struct door *d);
 void door_workers_done(struct door_workers *w);
 
 /** Can an answer show it? That includes the owner's label, which no user may choose. */
-bool door_worker_label_is_valid(struct mk_str label);
+[[nodiscard]] bool door_worker_label_is_valid(struct mk_str label);
 /** Copies a label that a user chose. MK_EINVALID. */
 int door_worker_named(char ret[DOOR_WORKER_BYTES], struct mk_str name, struct mk_fault *reterr);
 /** The same unless name is NULL. Then it is the label of the worktree that contains `folder`, and

@@ -35,8 +35,8 @@ void door_card_sign(json_t *card, const char *url, const struct mk_key *key, con
 json_t *door_card_jwks(const struct mk_peer *peer);
 
 /** Judges the card that url gave for a nonce. MK_EREFUSED or MK_ESIGNATURE, with the reason. */
-int door_card_check(struct door_card_subject *ret, json_t *card, const char *url, const char *nonce,
-                    struct mk_fault *reterr);
+[[nodiscard]] int door_card_check(struct door_card_subject *ret, json_t *card, const char *url,
+                                  const char *nonce, struct mk_fault *reterr);
 
 /** A command's URL without slashes at its end, lent from its arena. An exit status. */
 int door_tool_url(struct coa_tool *t, const char *name, const char **ret);

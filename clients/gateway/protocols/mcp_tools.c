@@ -50,7 +50,8 @@ bool door_consent_holds(const struct mk_id *key, const char *caller, const json_
     json_t *expected;
     bool same;
 
-    mk_base64url_get(&state, shown);
+    /* A malformed state differs from the expected one below. */
+    (void)mk_base64url_get(&state, shown);
     expires_ms = mk_read_u64le(&(struct mk_reader){state.p, state.n});
     expected = door_consent_state(key, caller, params, expires_ms);
     same = shown.n == json_string_length(expected) &&

@@ -162,7 +162,8 @@ static void rest_put_call(struct mk_buf *out, const json_t *result, bool with_in
     if (with_indexes)
         json_object_set(vouching, "indexes", json_object_get(result, DOOR_CALL_INDEXES));
     mk_buf_put_str(out, "{\"answer\":");
-    mk_base64url_get(out, web_get_str(result, DOOR_CALL_EXACT));
+    /* The gateway has encoded it itself. */
+    (void)mk_base64url_get(out, web_get_str(result, DOOR_CALL_EXACT));
     brace = out->n;
     web_dump(out, vouching, 0);
     out->p[brace] = ','; /* it has at least `certified` */

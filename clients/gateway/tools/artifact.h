@@ -22,8 +22,8 @@
 #define DOOR_INBOX_DIGITS 20 /* of the hash, which begin the name of a fetched file */
 
 /** `argument` is the name of the text, for the error. */
-bool door_artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
-                         const json_t *text);
+[[nodiscard]] bool door_artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
+                                       const json_t *text);
 
 struct door_artifact {
     struct workspace_copy copy;

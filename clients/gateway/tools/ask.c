@@ -125,7 +125,8 @@ static void ask_send(struct door_call *c, struct mk_str text)
 
     *q = (struct question){.door = d, .record = json_incref(c->record), .ask.done = ask_answered};
     mk_list_add_tail(&d->broker->questions, &q->node);
-    mk_unhex(&q->coupon, sizeof q->coupon, coupon.p, coupon.n);
+    /* The client refuses a coupon that it does not hold. */
+    (void)mk_unhex(&q->coupon, sizeof q->coupon, coupon.p, coupon.n);
     if (broker_client_ask(d->broker->client, &q->ask, text, &q->coupon, &secrets, &fault) != 0) {
         door_fail(c, "refused", "%s", fault.text);
         ask_forget(q);

@@ -115,7 +115,7 @@ static struct mk_bytes handover_bytes(struct door_call *c, const char *key)
 {
     struct mk_bytes bytes = {0};
 
-    web_unhex(&bytes, web_get_str(c->arguments, key), &c->arena);
+    (void)web_unhex(&bytes, web_get_str(c->arguments, key), &c->arena);
     return bytes;
 }
 

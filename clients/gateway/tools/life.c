@@ -194,8 +194,9 @@ static struct atlas_card life_stored_card(struct door_call *c, const struct door
         if (mk_id_eq(&listed->v[i].stable_id, own))
             card.role = listed->v[i].role;
     }
+    /* A malformed card counts as a missing one. */
     if (mk_archive_get(door_present(cards), MK_ID_BYTES(&card.member_id), &stored) == 0)
-        mk_decode(&card, &atlas_card_type, stored, &c->arena, NULL);
+        (void)mk_decode(&card, &atlas_card_type, stored, &c->arena, NULL);
     return card;
 }
 

@@ -1,6 +1,7 @@
 /* private.c - see private.h. */
 #include "gateway/tools/private.h"
 #include "gateway/calls/key_changes.h"
+#include "gateway/calls/log.h"
 #include "gateway/calls/names.h"
 #include "gateway/data/folder.h"
 #include "gateway/directory/home.h"
@@ -157,11 +158,17 @@ static void private_pin_author(struct door *d, const struct mk_peer *author)
 {
     json_t *name = door_name_of(d, author);
     struct mk_peer named;
+    struct mk_fault fault;
 
     door_keys_update(d, web_str(name));
     if (d->home.path != NULL && !mk_peer_eq(author, &d->key.peer) &&
-        door_peer_named(d, &named, web_str(name)))
-        door_pin_check(d->loop, d->home.path, web_str(name), author, NULL);
+        door_peer_named(d, &named, web_str(name))) {
+        const int rv = door_pin_check(d->loop, d->home.path, web_str(name), author, &fault);
+
+        /* A pin that differs is reported when a message is sent to that name. */
+        if (rv != 0 && rv != MK_ESTALE)
+            door_log(d, "an author's key is not pinned: %s", fault.text);
+    }
     json_decref(name);
 }
 
@@ -297,7 +304,8 @@ static const struct workspace_letter *private_read_kept(struct door *d, const ch
 {
     struct mk_buf item = {0};
 
-    mk_files_read(d->loop, &item, path, 0, WORKSPACE_LETTER_MAX, NULL);
+    /* An unreadable file is empty, which is no letter. */
+    (void)mk_files_read(d->loop, &item, path, 0, WORKSPACE_LETTER_MAX, NULL);
     return mk_decode_in(a, &workspace_letter_type, mk_arena_keep_bytes(a, &item));
 }
 

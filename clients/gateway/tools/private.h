@@ -12,8 +12,9 @@
  * cited items must be here (door_cites()). */
 bool door_private_is_wanted(struct door_call *c);
 /** Is there mail, and does the argument `to` name a member whose key has not changed? */
-bool door_private_check_recipient(struct door_call *c, const struct door_surface *mail,
-                                  const struct mk_opt_peer *to);
+[[nodiscard]] bool door_private_check_recipient(struct door_call *c,
+                                                const struct door_surface *mail,
+                                                const struct mk_opt_peer *to);
 /** Encrypts a text, with the keys of the call's attachments. plan is {sent_ms, to}. */
 bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const json_t *plan);
 /** The content of any genuine message, lent for the step. Sets `private`, `unreadable` and
@@ -33,19 +34,21 @@ struct door_private_upload {
 bool door_private_encrypt_file(struct door_call *c, struct door_private_upload *ret,
                                struct mk_buf *io, struct mk_str name);
 /** Call the first before anything is sent, and the second once the file is attached. */
-bool door_private_save_upload(struct door_call *c, const struct door_private_upload *u);
+[[nodiscard]] bool door_private_save_upload(struct door_call *c,
+                                            const struct door_private_upload *u);
 void door_private_end_upload(struct door_call *c, const struct door_private_upload *u);
 /** Stores a delivered message that has the keys of files, since it will leave the stream. item is
  * its encoding. */
-bool door_private_keep_message(struct door_call *c, const struct workspace_letter *message,
-                               struct mk_bytes item);
+[[nodiscard]] bool door_private_keep_message(struct door_call *c,
+                                             const struct workspace_letter *message,
+                                             struct mk_bytes item);
 /** Deletes those of them that `erased` has, as {author: {hash of the act: true}} in hex. */
 int door_private_forget_messages(struct door *d, const json_t *erased, struct mk_fault *reterr);
 /** Refuses a private file in a public place, and a public file in a message with `private`. */
-bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
+[[nodiscard]] bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */
-bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
-                               const struct mk_id *artifact);
+[[nodiscard]] bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io,
+                                             struct mk_str *ret_name, const struct mk_id *artifact);
 /** The same, but a missing or wrong key does not fail the call. MK_ENOTFOUND: the agent has no key;
  * MK_ECORRUPT: the file does not decrypt; MK_ESTALE: the call has failed or must wait. */
 int door_private_try_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,

@@ -7,7 +7,7 @@
 
 /** Reads HOME/rail.toml; *ret is zero without one. It has no secret key, and is lent for this step.
  */
-bool door_wallet_load(struct door_call *c, struct compute_rail *ret);
+[[nodiscard]] bool door_wallet_load(struct door_call *c, struct compute_rail *ret);
 /** {account, limit}: the rail and the account as a card names them, and the most that the mandate
  * lets one payment be without a person. It also checks the address {to?}. */
 void door_wallet_describe(struct door_call *c);

@@ -64,8 +64,8 @@ bool door_team(struct door_call *c, json_t **ret);
 /** The folders that the mandate lets `attach` read, resolved; given. */
 json_t *door_outbox_folders(struct door *d);
 /** Reads a file if the mandate lets it leave. *ret_name, its last segment, is lent for the step. */
-bool door_outbox_read(struct door_call *c, struct mk_buf *out, struct mk_str *ret_name,
-                      struct mk_str path);
+[[nodiscard]] bool door_outbox_read(struct door_call *c, struct mk_buf *out,
+                                    struct mk_str *ret_name, struct mk_str path);
 
 /* --- mail.c ----------------------------------------------------------------------------------- */
 

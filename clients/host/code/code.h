@@ -36,8 +36,8 @@ struct code_places {
 };
 /** Appends a regular file of at most WASM_FILE_MAX bytes. MK_ENOTFOUND, MK_EINVALID, MK_ELIMIT,
  * MK_EIO. */
-int code_read_file(struct host_io *io, struct mk_buf *out, const char *path,
-                   struct mk_fault *reterr);
+[[nodiscard]] int code_read_file(struct host_io *io, struct mk_buf *out, const char *path,
+                                 struct mk_fault *reterr);
 /** Appends the module or interpreter with that hash, and verifies it. It also looks at io->modules
  * and beside those. It blocks. MK_ENOTFOUND says where it looked, and names a file that should have
  * had this hash but has another. */
@@ -48,19 +48,19 @@ bool code_is_interpreter_of(const struct code_places *at, const struct mk_id *ha
                             struct mk_ids modules);
 /** Durably copies a module or an interpreter into CODE_FOLDER beside a file, such as a node file.
  * That allows nothing. MK_EINVALID, MK_ENOSPACE, MK_EIO. */
-int code_keep(struct host_io *io, const char *beside, struct mk_bytes module,
-              struct mk_fault *reterr);
+[[nodiscard]] int code_keep(struct host_io *io, const char *beside, struct mk_bytes module,
+                            struct mk_fault *reterr);
 /** code_find() and code_keep() for a module and for the interpreter that it names. */
 int code_copy(const char *beside, const struct code_places *from, const struct mk_id *hash,
               struct mk_fault *reterr);
 /** code_keep() for a module of code_load() and its interpreter, or for all those of a service. */
-int code_keep_module(struct host_io *io, const char *beside, const struct wasm_module *m,
-                     struct mk_fault *reterr);
-int code_keep_chain(struct host_io *io, const char *beside, const struct coa_service *service,
-                    struct mk_fault *reterr);
+[[nodiscard]] int code_keep_module(struct host_io *io, const char *beside,
+                                   const struct wasm_module *m, struct mk_fault *reterr);
+[[nodiscard]] int code_keep_chain(struct host_io *io, const char *beside,
+                                  const struct coa_service *service, struct mk_fault *reterr);
 /** Puts those of a service into the file store of a member that does not run yet. */
-int code_store_chain(struct mk_env *loop, const struct mk_id *deployment,
-                     const struct coa_service *service, struct mk_fault *reterr);
+[[nodiscard]] int code_store_chain(struct mk_env *loop, const struct mk_id *deployment,
+                                   const struct coa_service *service, struct mk_fault *reterr);
 /** Is it the name of a module or a record in CODE_FOLDER, which may also hold the user's files? */
 bool code_is_kept_name(const char *name);
 /** Does it end with ".wasm"? */
@@ -109,8 +109,8 @@ int code_runnable(struct host_io *io, struct mk_ids *ret, const char *node_file,
 int code_attach(struct coa_organism_file *io, const struct code_places *at, struct mk_ids chain,
                 struct mk_fault *reterr);
 /** Finds and reads a module, and links its interpreter; lent until the process ends. */
-int code_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
-              struct mk_fault *reterr);
+[[nodiscard]] int code_load(struct wasm_module **ret, const struct code_places *at,
+                            const struct mk_id *hash, struct mk_fault *reterr);
 /** The hashes of a service's modules, lent from a; empty for a native one. */
 struct mk_ids code_chain_of(const struct coa_service *service, struct mk_arena *a);
 /** Frees the modules and services, once nothing uses them. */

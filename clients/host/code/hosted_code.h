@@ -19,8 +19,8 @@ struct hosted_code {
 };
 
 /** False: the file names no module, or cannot be read. It prints nothing. Lent from a. */
-bool hosted_code_read(struct host_io *io, struct hosted_code *ret, const char *config,
-                      const char *file, struct mk_arena *a);
+[[nodiscard]] bool hosted_code_read(struct host_io *io, struct hosted_code *ret, const char *config,
+                                    const char *file, struct mk_arena *a);
 /** The same from a file that is open. path may be NULL. */
 bool hosted_code_of(struct host_io *io, struct hosted_code *ret, const char *config,
                     const char *path, const struct coa_organism_file *f, struct mk_arena *a);
@@ -36,12 +36,12 @@ int hosted_code_chain(struct mk_ids *ret, const struct hosted_code *c, bool of_r
 struct mk_code_sources hosted_code_sources(const struct hosted_code *c, struct mk_network *network,
                                            struct mk_arena *a);
 /** Stores the files of a finished fetch in the node's directory. Fails as code_keep(). */
-int hosted_code_keep(const struct hosted_code *c, const struct code_fetch *x,
-                     struct mk_fault *reterr);
+[[nodiscard]] int hosted_code_keep(const struct hosted_code *c, const struct code_fetch *x,
+                                   struct mk_fault *reterr);
 
 /** Appends that file if it is one of these modules, or the interpreter of one. */
-bool hosted_code_load(struct mk_buf *out, const struct code_places *at, struct mk_ids modules,
-                      const struct mk_id *hash);
+[[nodiscard]] bool hosted_code_load(struct mk_buf *out, const struct code_places *at,
+                                    struct mk_ids modules, const struct mk_id *hash);
 /** The modules of code_offer() for that deployment; lent from a. */
 struct mk_ids hosted_code_offers(struct host_io *io, const char *config,
                                  const struct mk_id *deployment, struct mk_arena *a);

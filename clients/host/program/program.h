@@ -38,12 +38,12 @@ MK_STRUCT_DECLARE(program_file, PROGRAM_FILE_TABLE)
 MK_SEQ_DECLARE(program_source, program_file) /* the content; the script is first */
 
 /** Lent from h. MK_EMALFORMED, also for another kind. */
-int program_terms_read(struct program_terms *ret, const struct mk_proposal_header *h,
-                       struct mk_fault *reterr);
+[[nodiscard]] int program_terms_read(struct program_terms *ret, const struct mk_proposal_header *h,
+                                     struct mk_fault *reterr);
 /** Lent from content and a. MK_EMALFORMED unless each name is a distinct relative path of a Python
  * file that stays inside its folder. */
-int program_source_read(struct program_source *ret, struct mk_bytes content, struct mk_arena *a,
-                        struct mk_fault *reterr);
+[[nodiscard]] int program_source_read(struct program_source *ret, struct mk_bytes content,
+                                      struct mk_arena *a, struct mk_fault *reterr);
 
 /* --- what a node stores. config is the path of its node file ---------------------------------- */
 
@@ -76,14 +76,16 @@ MK_STRUCT_DECLARE(program_switch, PROGRAM_SWITCH_TABLE)
 /** The folder for the files with that digest; lent from a. */
 const char *program_folder(struct mk_arena *a, const char *config, const struct mk_id *digest);
 /** Also forgets that the program has failed to start. */
-int program_consent_write(struct host_io *io, const char *config, const struct mk_id *digest,
-                          const struct program_consent *c, struct mk_fault *reterr);
+[[nodiscard]] int program_consent_write(struct host_io *io, const char *config,
+                                        const struct mk_id *digest, const struct program_consent *c,
+                                        struct mk_fault *reterr);
 /** Lent from a. MK_ENOTFOUND: there is none; MK_EREFUSED: the program has failed to start. */
-int program_consent_read(struct host_io *io, struct program_consent *ret, const char *config,
-                         const struct mk_id *digest, struct mk_arena *a);
+[[nodiscard]] int program_consent_read(struct host_io *io, struct program_consent *ret,
+                                       const char *config, const struct mk_id *digest,
+                                       struct mk_arena *a);
 /** MK_ECORRUPT: a copy is not what the owner has allowed. */
-int program_consent_verify(struct host_io *io, const struct program_consent *c,
-                           struct mk_fault *reterr);
+[[nodiscard]] int program_consent_verify(struct host_io *io, const struct program_consent *c,
+                                         struct mk_fault *reterr);
 /** The command that has `entry` in place of the program, or of the script with its name; lent from
  * a. MK_EINVALID: it is not clear what it replaces. */
 int program_command(struct program_words *ret, struct program_words present, struct mk_str entry,
@@ -92,10 +94,10 @@ int program_command(struct program_words *ret, struct program_words present, str
 bool program_words_run(struct program_words own, struct program_words words);
 
 /** Lent from a. False: there is none. */
-bool program_switch_read(struct host_io *io, struct program_switch *ret, const char *config,
-                         struct mk_arena *a);
-int program_switch_write(struct host_io *io, const char *config, const struct program_switch *s,
-                         struct mk_fault *reterr);
+[[nodiscard]] bool program_switch_read(struct host_io *io, struct program_switch *ret,
+                                       const char *config, struct mk_arena *a);
+[[nodiscard]] int program_switch_write(struct host_io *io, const char *config,
+                                       const struct program_switch *s, struct mk_fault *reterr);
 /** The command that is on trial; NULL: none. */
 const struct program_words *program_switch_trial(const struct program_switch *s);
 /** Records that this command did not come up, and returns the other one. */

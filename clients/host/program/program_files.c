@@ -235,6 +235,7 @@ struct program_words program_switch_undo(struct host_io *io, const char *config,
     struct mk_arena a = {0};
 
     s.stage = PROGRAM_STAYS;
+    /* The switch ends even without this mark. */
     if (!returned)
         (void)mk_files_write(io->files, files_mark(&a, config, &s.digest, "failed"), 0,
                              MK_BYTES("", 0), NULL);

@@ -29,8 +29,8 @@ MK_STRUCT_DECLARE(upgrade_terms, UPGRADE_TERMS_TABLE)
 extern const struct proposal_kind upgrade_kind;
 
 /** MK_EMALFORMED unless it is a proposal of this kind. */
-int upgrade_terms_read(struct upgrade_terms *ret, const struct mk_proposal_header *h,
-                       struct mk_fault *reterr);
+[[nodiscard]] int upgrade_terms_read(struct upgrade_terms *ret, const struct mk_proposal_header *h,
+                                     struct mk_fault *reterr);
 
 /* --- the history (upgrade_history.c) ---------------------------------------------------------- */
 
@@ -46,8 +46,9 @@ struct upgrade_history upgrade_history_of(const struct code_map *map, struct mk_
 /** Lent from a. It is empty if the node has not written one, or if that is damaged. */
 struct upgrade_history upgrade_history_read(struct host_io *io, const char *config,
                                             const struct mk_id *deployment, struct mk_arena *a);
-int upgrade_history_write(struct host_io *io, const char *config, const struct mk_id *deployment,
-                          const struct upgrade_history *h, struct mk_fault *reterr);
+[[nodiscard]] int upgrade_history_write(struct host_io *io, const char *config,
+                                        const struct mk_id *deployment,
+                                        const struct upgrade_history *h, struct mk_fault *reterr);
 bool upgrade_history_eq(const struct upgrade_history *a, const struct upgrade_history *b);
 /** How many ids at the start of both lists are the same. */
 size_t upgrade_common(struct mk_ids a, struct mk_ids b);
@@ -57,11 +58,11 @@ size_t upgrade_common(struct mk_ids a, struct mk_ids b);
 /** Reads a module, and with `linked` also its interpreter. It runs nothing. The result is given,
  * because code_load() would keep every proposed module in memory until the process ends.
  * MK_ENOTFOUND, or the errors of wasm_module_read(). */
-int upgrade_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
-                 bool linked, struct mk_fault *reterr);
+[[nodiscard]] int upgrade_load(struct wasm_module **ret, const struct code_places *at,
+                               const struct mk_id *hash, bool linked, struct mk_fault *reterr);
 /** code_keep(), with a mark if the file is new. Empty bytes are skipped. */
-int upgrade_keep_proposed(struct host_io *io, const char *config, struct mk_bytes file,
-                          struct mk_fault *reterr);
+[[nodiscard]] int upgrade_keep_proposed(struct host_io *io, const char *config,
+                                        struct mk_bytes file, struct mk_fault *reterr);
 /** The modules that the node's open members need. */
 struct upgrade_needs {
     struct mk_ids in_force, wanted;
@@ -72,7 +73,8 @@ struct upgrade_needs {
 void upgrade_sweep(struct host_io *io, const char *config, const struct upgrade_needs *needs);
 /** wasm_module_follows(), with advice for a revision that is taken. A rollback must have the rules
  * of a module of `history`, since its owners are told so. */
-int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
-                      struct mk_ids history, struct mk_fault *reterr);
+[[nodiscard]] int upgrade_check_fit(const struct wasm_module *older,
+                                    const struct wasm_module *newer, struct mk_ids history,
+                                    struct mk_fault *reterr);
 
 #endif

@@ -64,8 +64,8 @@ int society_missing_files_report(struct society_node *s, struct mk_fault *reterr
 
 /** The record that such a file stands for; lent from a. Hosts that wrote the same task get the same
  * record. Of l it uses only `names`. MK_ECORRUPT. (old_task_file.c) */
-int society_old_task_parse(struct board_archived *ret, const struct society_local *l,
-                           struct mk_bytes file, struct mk_arena *a);
+[[nodiscard]] int society_old_task_parse(struct board_archived *ret, const struct society_local *l,
+                                         struct mk_bytes file, struct mk_arena *a);
 
 /** Offers the next few of the host's files. It blocks. (old_tasks.c) */
 int society_adopt_old_tasks(struct society_node *s, struct mk_fault *reterr);

@@ -6,6 +6,7 @@
 #include "board/archiving.h"
 #include "gateway/data/text.h"
 
+#include <internal/vec.h>
 #include <internal/libc.h>
 #include <mosaik/erasure.h>
 #include <mosaik/files.h>
@@ -17,7 +18,7 @@
 struct missing {
     const struct society_local *local;
     uint64_t last_trace; /* no task has been lost since */
-    struct mk_buf ids;
+    MK_VEC(struct mk_id) ids;
 };
 
 static void missing_note(struct missing *m, const struct mk_id *task)
@@ -34,7 +35,7 @@ static void missing_note(struct missing *m, const struct mk_id *task)
     for (size_t i = 0; i < bucket.n; i++)
         known |= mk_id_eq(&bucket.v[i].task, task);
     if (!known)
-        mk_buf_put(&m->ids, task, sizeof *task);
+        MK_VEC_PUSH(&m->ids, *task);
     mk_arena_done(&a);
 }
 
@@ -93,7 +94,8 @@ static bool missing_in_file(struct missing *m, const char *path)
     struct mk_buf file = {0};
     bool goes_on = true;
 
-    mk_files_read(m->local->loop, &file, path, 0, SOCIETY_ARCHIVE_FILE_MAX, NULL);
+    /* An unreadable file has no traces. */
+    (void)mk_files_read(m->local->loop, &file, path, 0, SOCIETY_ARCHIVE_FILE_MAX, NULL);
     for (struct mk_str rest = {(const char *)file.p, file.n}; goes_on && rest.n > 0;) {
         json_t *row = door_parse(mk_str_bytes(mk_str_cut(&rest, '\n')));
         const struct mk_str hex = web_str(json_object_get(row, "task"));
@@ -129,9 +131,9 @@ struct mk_ids society_missing_tasks(const struct society_local *l, bool reads_fi
     missing_in_stream(&m);
     while (path != NULL && *path != NULL && missing_in_file(&m, *path))
         path++;
-    all = m.ids.n / sizeof *ids;
-    ids = mk_arena_copy(a, m.ids.p, m.ids.n);
-    mk_buf_done(&m.ids);
+    all = m.ids.n;
+    ids = MK_VEC_KEEP(&m.ids, a);
+    mk_vec_done(&m.ids);
     if (all > 0)
         mk_sort(ids, all, sizeof *ids, missing_by_id);
     for (size_t i = 0; i < all; i++)

@@ -43,7 +43,8 @@ static struct membership_charter *test_edited(const char *from, const char *to)
         {MK_STR("mandate.toml"), MK_STR("folders = ['/']")}};
     struct membership_charter *c = NULL;
 
-    membership_charter_parse(&c, &(struct membership_files){v, MK_COUNT(v)}, NULL);
+    /* NULL if it is refused. */
+    (void)membership_charter_parse(&c, &(struct membership_files){v, MK_COUNT(v)}, NULL);
     mk_arena_done(&a);
     return c;
 }

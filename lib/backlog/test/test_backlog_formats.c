@@ -23,7 +23,8 @@ static void add(struct backlog *b, const char *text)
     struct mk_arena arena = {0};
     struct mk_fault fault = {""};
 
-    backlog_read(b, "f", quoted(text, &arena), NULL, &fault);
+    /* The fault says more than the code. */
+    (void)backlog_read(b, "f", quoted(text, &arena), NULL, &fault);
     assert_string_equal(fault.text, "");
     mk_arena_done(&arena);
 }

@@ -9,6 +9,7 @@
 #include "kit/numbers.h"
 #include "state/state.h"
 
+#include <internal/assert.h>
 #include <mosaik/erasure.h>
 
 #include <string.h>
@@ -479,7 +480,7 @@ static bool erase(struct workload *w, unsigned task, const struct mk_key *by)
 
     if (twins_send(w->t, choose(w, 3) == 0 ? &w->t->operator_ : by, &board_command_type, &c) != 0)
         return false;
-    mk_decode(&answer, &board_erased_type, w->t->outcome.answer, NULL, NULL);
+    MK_MUST(mk_decode(&answer, &board_erased_type, w->t->outcome.answer, NULL, NULL));
     look(w);
     if (everything && answer.denied == 0 && w->tasks[task].card != NULL)
         check_all_is_erased(w, w->tasks[task]);

@@ -128,9 +128,14 @@ struct sim_committee *bed_bridge(const struct sim_committee *after, const char *
     service = bridge_service;
     service.driver = bed_driver;
     for (unsigned i = 0, node = after->first + after->members + 1; i < members; i++, node++) {
-        mk_files_write(world_node(bed.w, node), "secret", 0, MK_ID_BYTES(&bed_secret), NULL);
-        mk_files_write(world_node(bed.w, node), "key", 0, MK_BYTES(key, strlen(key)), NULL);
-        mk_files_write(world_node(bed.w, node), "login", 0, MK_BYTES(login, strlen(login)), NULL);
+        assert_int_equal(
+            mk_files_write(world_node(bed.w, node), "secret", 0, MK_ID_BYTES(&bed_secret), NULL),
+            0);
+        assert_int_equal(
+            mk_files_write(world_node(bed.w, node), "key", 0, MK_BYTES(key, strlen(key)), NULL), 0);
+        assert_int_equal(mk_files_write(world_node(bed.w, node), "login", 0,
+                                        MK_BYTES(login, strlen(login)), NULL),
+                         0);
         world_kill(bed.w, node);
     }
     snprintf(text, BUFSIZ,

@@ -91,8 +91,9 @@ static void vectors_seal(struct judge *j, json_t *c, struct broker_channel ret[W
     for (size_t i = 0; i < WORKERS; i++) {
         struct mk_buf *text = judge_buf(j);
 
-        broker_prompt_open(&prompt, text, &ret[i], i,
-                           vectors_fixed_at(j, c, "worker_secrets", i, 32));
+        /* A failure shows in the values that are judged. */
+        (void)broker_prompt_open(&prompt, text, &ret[i], i,
+                                 vectors_fixed_at(j, c, "worker_secrets", i, 32));
         judge_same_text(j, c, "text", broker_text_of(text));
     }
 }

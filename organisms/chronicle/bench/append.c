@@ -11,6 +11,7 @@
 #include "chronicle/log.h"
 #include "workload.h"
 
+#include <internal/assert.h>
 #include <coalition/bind.h>
 #include <mosaik/files.h>
 #include <mosaik/values.h>
@@ -63,7 +64,7 @@ static void append_batch_answered(struct mk_exec *x, int status, const struct mk
     unsigned first = (unsigned)(x - execs) * batch_n;
 
     if (status == 0)
-        mk_decode(&batch_size, &mk_u64_type, outcome->answer, NULL, NULL);
+        MK_MUST(mk_decode(&batch_size, &mk_u64_type, outcome->answer, NULL, NULL));
     for (unsigned i = 0; i < batch_n; i++)
         workload_answered(&workload, first + i, status == 0 ? NULL : fault->text);
 }

@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <internal/checked.h>
 #include <internal/libc.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
@@ -29,7 +30,7 @@ static bool archive_parse_limit(struct feed_archive *archive, struct mk_str text
     for (size_t i = 0; i < MK_COUNT(units); i++)
         if (mk_str_is(unit, units[i].name))
             return mk_str_u64(&n, digits, UINT64_MAX) == 0 && n > 0 &&
-                   !__builtin_mul_overflow(n, units[i].factor, limit);
+                   !ckd_mul(limit, n, units[i].factor);
     return false;
 }
 

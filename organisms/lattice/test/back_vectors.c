@@ -67,7 +67,8 @@ static void back_signer(struct judge *j, json_t *c, const char *address_key,
     struct evm_address address = {0};
 
     mk_evm_sign(signature.b, judge_fixed(j, c, "secret", 32), digest->b);
-    mk_evm_recover(address.b, digest->b, signature.b);
+    /* A failure shows in the values that are judged. */
+    (void)mk_evm_recover(address.b, digest->b, signature.b);
     judge_same_bytes(j, c, "signature", MK_ID_BYTES(&signature));
     judge_same_bytes(j, c, address_key, MK_ID_BYTES(&address));
 }

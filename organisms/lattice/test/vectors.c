@@ -343,7 +343,8 @@ static void vectors_order(struct judge *j, json_t *v, const struct mk_b32 *to,
     vectors_same_sealed(j, v, "ciphertext", to, l, &unseal_order_type, &order,
                         vectors_scalar(j, v, "r"), vectors_scalar(j, v, "s"));
     mk_keccak256(hash.b, order.tx);
-    evm_tx_decode(&(struct evm_tx){0}, &sender, order.tx, NULL);
+    /* A failure shows in the values that are judged. */
+    (void)evm_tx_decode(&(struct evm_tx){0}, &sender, order.tx, NULL);
     judge_same_id(j, v, "hash", hash);
     judge_same_bytes(j, v, "sender", MK_ID_BYTES(&sender));
 }

@@ -163,7 +163,8 @@ static void oracle_same_tick(struct judge *j, json_t *c, json_t *inputs)
     const char *rule;
 
     web_put(text, inputs);
-    sources_json_parse(&inputs, mk_buf_bytes(text));
+    /* A failure shows in the values that are judged. */
+    (void)sources_json_parse(&inputs, mk_buf_bytes(text));
     rule = price_oracle_case_tick(&tick, inputs);
     json_decref(inputs);
     if (rule != NULL)

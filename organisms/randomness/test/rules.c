@@ -146,12 +146,13 @@ static void test_a_real_round_of_quicknet(void **state)
 
     (void)state;
     randomness_chain_known(&chain, "quicknet", &arena);
-    web_unhex(&c.proof,
-              MK_STR("30"
-                     "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38"
-                     "c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
-                     "00"),
-              &arena);
+    assert_int_equal(web_unhex(&c.proof,
+                               MK_STR("30"
+                                      "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38"
+                                      "c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
+                                      "00"),
+                               &arena),
+                     0);
     mk_sha256(c.value.b, MK_BYTES(c.proof.p + 1, c.proof.n - 2));
     for (chain.first = 1; chain.first <= 2; chain.first++) {
         struct twins *t = twins_open(&randomness_service,

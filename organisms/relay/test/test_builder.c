@@ -31,7 +31,7 @@ static void put_registration(struct mk_buf *out, unsigned validator)
     mk_buf_put_u64le(out, 60000000);
     mk_buf_put_u64le(out, 7);
     mk_buf_put(out, &key, sizeof key);
-    evm_json_get_data(out, signature);
+    assert_int_equal(evm_json_get_data(out, signature), 0);
     json_decref(signature);
 }
 

@@ -380,7 +380,7 @@ static void vectors_backtest(struct judge *j, json_t *c)
     if (block.root == NULL)
         judge_leave(j, "the swaps are not in $MK_VECTORS/open/defi");
     searcher_replay_block(&w.replay, &block);
-    web_reader_close(&block, NULL);
+    (void)web_reader_close(&block, NULL); /* a failure shows in the values that are judged */
     vectors_same(j, c, "pools", w.found.n_pools);
     vectors_same(j, c, "best", best->y - best->x);
     vectors_same(j, c, "at_end", w.found.at_end);

@@ -128,11 +128,10 @@ static bool client_accept(struct pending *p, struct mk_bytes signature)
 static void client_open_envelope(struct pending *p, struct mk_bytes envelope)
 {
     struct mk_buf signature = {0};
-    struct mk_id digest;
+    const int rv = signer_envelope_open(&signature, envelope, &p->reply, p->secret.b);
+    const struct mk_id digest = mk_hash(mk_buf_bytes(&signature));
 
-    signer_envelope_open(&signature, envelope, &p->reply, p->secret.b);
-    digest = mk_hash(mk_buf_bytes(&signature));
-    if (!mk_id_eq(&digest, &p->digest) || !client_accept(p, mk_buf_bytes(&signature))) {
+    if (rv != 0 || !mk_id_eq(&digest, &p->digest) || !client_accept(p, mk_buf_bytes(&signature))) {
         mk_fault(&p->call->fault, 0, "a member delivered a wrong signature");
         client_retry(p);
     }

@@ -45,7 +45,8 @@ static void census_count(const struct signer_session *s, struct signer_census *i
         census_count_legacy(s, io, web_read_hex(&j, driver, "legacy"));
         break;
     }
-    web_reader_close(&j, NULL);
+    /* A member of an older release lacks some fields, which count as 0. */
+    (void)web_reader_close(&j, NULL);
 }
 
 struct signer_census signer_session_census(struct signer_session *s)

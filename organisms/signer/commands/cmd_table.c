@@ -262,7 +262,9 @@ static int table_open_hearing(struct hearing *h, const struct signer_census *leg
     for (; h->n < legacy->running; h->n++) {
         struct mk_str address = legacy->addresses[h->n];
 
-        mk_unhex(&h->peers[h->n], sizeof *h->peers, address.p, mk_min(address.n, MK_ID_HEX - 1));
+        /* A peer that stays zero is never heard, which keeps the hearing open. */
+        (void)mk_unhex(&h->peers[h->n], sizeof *h->peers, address.p,
+                       mk_min(address.n, MK_ID_HEX - 1));
         if (address.n > MK_ID_HEX)
             hosts[reference.n_through++] = address;
     }

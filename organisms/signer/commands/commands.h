@@ -25,7 +25,8 @@ struct signer_session {
 /* --- open.c ----------------------------------------------------------------------------------- */
 
 /** Reads an organism file, without a network. */
-int signer_session_read(struct coa_tool *t, struct signer_session **ret, const char *path);
+[[nodiscard]] int signer_session_read(struct coa_tool *t, struct signer_session **ret,
+                                      const char *path);
 int signer_session_need_committee(const struct signer_session *s);
 /** Reads it and opens the network. The path may also be a directory of `up`, or a
  * coalition file with one signer. */
@@ -125,7 +126,8 @@ int signer_cmd_guard_free(struct coa_tool *t);
 
 extern const struct coa_command signer_commands[];
 /** --floor and --deadline; each keeps its value where it is not given. */
-int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io_deadline_ms);
+[[nodiscard]] int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor,
+                                           uint32_t *io_deadline_ms);
 
 struct signer_each {
     void (*take)(struct signer_each *e, const void *item, uint64_t index);
@@ -151,8 +153,9 @@ struct signer_histories {
     size_t own; /* the place of the file's key */
 };
 /** Reports its progress. The time that it takes does not count towards --timeout. */
-int signer_read_histories(struct signer_session *s, struct signer_histories *ret,
-                          const struct signer_input *file, struct signer_moment horizon);
+[[nodiscard]] int signer_read_histories(struct signer_session *s, struct signer_histories *ret,
+                                        const struct signer_input *file,
+                                        struct signer_moment horizon);
 int signer_cmd_interchange_import(struct coa_tool *t);
 int signer_cmd_interchange_export(struct coa_tool *t);
 /* cmd_providers.c */
@@ -170,8 +173,8 @@ int signer_cmd_seal_derive(struct coa_tool *t);
 int signer_cmd_share_show(struct coa_tool *t);
 int signer_cmd_share_passwd(struct coa_tool *t);
 /** The secret key in KEYSTORE. ret_key is set if the file states a public key. */
-int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
-                       struct mk_bytes *ret_key);
+[[nodiscard]] int signer_read_secret(const struct signer_session *s, struct mk_scalar *ret,
+                                     struct mk_bytes *ret_key);
 /* cmd_http.c */
 int signer_cmd_http(struct coa_tool *t);
 

@@ -316,8 +316,8 @@ void signer_page_seal(const struct signer_driver *d, struct mk_buf *out,
                       const struct mk_scalar *share, const struct signer_page_row *page,
                       const struct mk_scalar *shares);
 /** Opens them by `d->share`; ret has room for SIGNER_PAGE_KEYS. */
-bool signer_page_unseal(const struct signer_driver *d, struct mk_scalar *ret,
-                        const struct signer_page_row *page);
+[[nodiscard]] bool signer_page_unseal(const struct signer_driver *d, struct mk_scalar *ret,
+                                      const struct signer_page_row *page);
 /** A dealer's part in the present page. */
 struct signer_page_turn {
     const struct threshold_ceremony *ceremony;

@@ -145,7 +145,8 @@ static const char *task_judge_duty(struct signer_driver *d, struct task *t, stru
     struct signer_duty duty = {0};
     const char *rule;
 
-    mk_decode(&duty, &signer_duty_type, body, NULL, NULL);
+    if (mk_decode(&duty, &signer_duty_type, body, NULL, NULL) != 0)
+        return "body: it is no duty";
     signer_validator_of(d->m, &v, &key);
     rule = signer_member_judge(d, &d->guard, &v, &duty);
     if (rule == NULL && duty.duty.tag != signer_object_Other)

@@ -260,7 +260,7 @@ void signer_http_sign(struct exchange *x)
     struct mk_bytes key = {0};
     struct mk_fault fault;
 
-    web_unhex(&key, x->path, &x->arena);
+    (void)web_unhex(&key, x->path, &x->arena); /* no signer has the empty key */
     signer = signer_http_find(x->server, SIGNER_ETH2, &key);
     if (!mk_str_is(x->message->method, "POST")) {
         web_refuse_method(x->asked, "POST", "use POST");

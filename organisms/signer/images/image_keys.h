@@ -45,8 +45,8 @@ struct mk_id signer_identity_key(const struct mk_point *signature);
 struct signer_image signer_image_of(const struct mk_measurements *m);
 /** Is it a signer of image keys that has its key, and is that `pinned` (hex; NULL: any)?
  * MK_EINVALID, with the path in the fault. */
-int signer_image_keys_check(const struct signer_key *k, const char *path, const char *pinned,
-                            struct mk_fault *reterr);
+[[nodiscard]] int signer_image_keys_check(const struct signer_key *k, const char *path,
+                                          const char *pinned, struct mk_fault *reterr);
 
 /* --- a call to a holder ----------------------------------------------------------------------- */
 
@@ -122,17 +122,19 @@ struct signer_sealing {
 void signer_sealed_format(struct mk_buf *out, const struct signer_sealing *s,
                           struct mk_bytes secret);
 /** Lent from a; nothing in it is authenticated yet. MK_EINVALID, with the path in the fault. */
-int signer_sealed_parse(struct signer_sealed *ret, const char *path, struct mk_bytes text,
-                        struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int signer_sealed_parse(struct signer_sealed *ret, const char *path,
+                                      struct mk_bytes text, struct mk_arena *a,
+                                      struct mk_fault *reterr);
 /** A path's last part. */
 struct mk_str signer_sealed_name(const char *path);
 /** Was it sealed under this name and this signer's public key? Fails as the above. */
-int signer_sealed_check(const struct signer_sealed *s, const char *path, struct mk_str name,
-                        struct mk_bytes signer, struct mk_fault *reterr);
+[[nodiscard]] int signer_sealed_check(const struct signer_sealed *s, const char *path,
+                                      struct mk_str name, struct mk_bytes signer,
+                                      struct mk_fault *reterr);
 /** Appends the secret, by an image's signature for the purpose Files. MK_EREFUSED: the file is for
  * other images, or was changed. */
-int signer_sealed_open(struct mk_buf *out, const struct signer_sealed *s, const char *path,
-                       const struct signer_image *image, const struct mk_point *signature,
-                       struct mk_fault *reterr);
+[[nodiscard]] int signer_sealed_open(struct mk_buf *out, const struct signer_sealed *s,
+                                     const char *path, const struct signer_image *image,
+                                     const struct mk_point *signature, struct mk_fault *reterr);
 
 #endif

@@ -213,8 +213,10 @@ const char *signer_batches_reveal(struct signer_machine *m, unsigned holder,
         return batches_untimely;
     if (!batches_note(m, b, holder, MK_ID_BYTES(&w->seed)))
         return NULL;
+    /* A seed that is missing stays zero. */
     THRESHOLD_EACH (i, b->signers)
-        mk_decode(&seeds[i], &mk_b32_type, batches_said(m, b, SIGNER_BATCH_SPOILT, i), NULL, NULL);
+        (void)mk_decode(&seeds[i], &mk_b32_type, batches_said(m, b, SIGNER_BATCH_SPOILT, i), NULL,
+                        NULL);
     signer_batch_view(m, &view, b);
     culprit = threshold_presign_blame(&view, seeds);
     if (culprit != 0)

@@ -20,7 +20,8 @@ struct signer_input {
 int signer_input_open(struct signer_input *ret, const char *path, struct mk_fault *reterr);
 /** Replaces the content of out by the next piece, which is empty at the end. MK_ETIMEDOUT: nothing
  * came for a moment, so call again; MK_EIO. */
-int signer_input_read(const struct signer_input *in, struct mk_buf *out, struct mk_fault *reterr);
+[[nodiscard]] int signer_input_read(const struct signer_input *in, struct mk_buf *out,
+                                    struct mk_fault *reterr);
 /** Safe on a zeroed one. */
 void signer_input_close(struct signer_input *in);
 

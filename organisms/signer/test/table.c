@@ -91,7 +91,7 @@ static size_t ask_all(size_t n, struct signer_duty duty)
     for (size_t i = 0; i < n; i++) {
         const struct signer_call *c = &calls[i].call;
 
-        mk_point_decode(&mk_bls_g1, &key, calls[i].key.b);
+        assert_int_equal(mk_point_decode(&mk_bls_g1, &key, calls[i].key.b), 0);
         if (c->status != 0)
             bed.fault = c->fault;
         else

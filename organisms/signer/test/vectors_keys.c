@@ -266,8 +266,9 @@ static struct mk_id keys_envelope(struct judge *j, json_t *c, const struct signe
         judge_decoded(j, c, "SealedSignature", &signer_envelope_type);
     struct mk_buf *signature = judge_buf(j), *sealed = judge_buf(j);
 
-    signer_envelope_open(signature, judge_bytes(j, c, "SealedSignature"), &request->reply.v,
-                         judge_id(j, c, "reply_secret")->b);
+    /* A failure shows in the values that are judged. */
+    (void)signer_envelope_open(signature, judge_bytes(j, c, "SealedSignature"), &request->reply.v,
+                               judge_id(j, c, "reply_secret")->b);
     signer_envelope_seal(sealed, judge_id(j, c, "request_id"), &request->reply,
                          mk_buf_bytes(signature));
     judge_same_bytes(j, c, "SealedSignature", mk_buf_bytes(sealed));
@@ -320,7 +321,8 @@ static void keys_share_line(struct judge *j, json_t *c, const char *key, struct 
         threshold_shares_open(&lock, &shares, MK_BYTES(line.p, line.n), NULL) != 0)
         judge_stop(j, c, key, "it does not open");
     judge_same_encoding(j, c, "plain", &threshold_share_file_type, &shares.file);
-    mk_unhex(fresh, sizeof fresh, strrchr(line.p, ' ') - 2 * sizeof fresh, 2 * sizeof fresh);
+    /* A failure shows in the values that are judged. */
+    (void)mk_unhex(fresh, sizeof fresh, strrchr(line.p, ' ') - 2 * sizeof fresh, 2 * sizeof fresh);
     threshold_shares_seal(&lock, again, &shares.file, fresh);
     judge_same_text(j, c, key, (struct mk_str){(const char *)again->p, again->n});
 }

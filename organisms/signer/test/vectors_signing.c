@@ -88,9 +88,10 @@ static void signing_bls(struct judge *j, json_t *c)
                                         signing_same(j, judge_at(j, c, "signature"), out)) == 0);
     if (beacon == NULL)
         return;
-    randomness_drand_verify(&(struct randomness_drand){b, false, k->point}, &value,
-                            judge_unsigned(j, beacon, "round", UINT64_MAX),
-                            &(struct randomness_bls_proof){mk_buf_bytes(out)}, NULL);
+    /* A failure shows in the values that are judged. */
+    (void)randomness_drand_verify(&(struct randomness_drand){b, false, k->point}, &value,
+                                  judge_unsigned(j, beacon, "round", UINT64_MAX),
+                                  &(struct randomness_bls_proof){mk_buf_bytes(out)}, NULL);
     judge_same_bytes(j, beacon, "randomness", MK_ID_BYTES(&value));
 }
 

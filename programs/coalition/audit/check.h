@@ -19,7 +19,7 @@ int check_history(int argc, char **argv);
 
 /** The bytes of a file that holds them raw or as hex digits (white space around them is
  * ignored); appended. A status; complains. */
-int read_raw_or_hex(const char *path, struct mk_buf *ret);
+[[nodiscard]] int read_raw_or_hex(const char *path, struct mk_buf *ret);
 /** Prints an item: with json one object, else "key: value" lines, without what is null.
  * Releases it. */
 void print_item(json_t *taken, bool json);

@@ -1,6 +1,7 @@
 /* cmd_check.c - what the commands of `coalition check` share. */
 #include "check.h"
 
+#include <internal/assert.h>
 #include <internal/utf16.h>
 #include <mosaik/text.h>
 #include <ctype.h>
@@ -41,7 +42,7 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
     else if (hex.n % 2 != 0)
         status = complain(STATUS_USAGE, "%s: an odd number of hex digits; was it cut?", path);
     else
-        mk_unhex(mk_buf_grow(ret, hex.n / 2), hex.n / 2, (const char *)hex.p, hex.n);
+        MK_MUST(mk_unhex(mk_buf_grow(ret, hex.n / 2), hex.n / 2, (const char *)hex.p, hex.n));
     mk_buf_done(&raw);
     mk_buf_done(&hex);
     return status;

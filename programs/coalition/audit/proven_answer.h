@@ -28,10 +28,10 @@ struct answer_wanted {
 };
 
 /** coa_query_proof_check() or coa_receipt_proof_check(). *ret is lent from proof, f and arena. */
-int proven_answer_check(struct proven_answer *ret, struct mk_bytes proof,
-                        const struct coa_coalition_file *f, const char *component,
-                        const struct mk_query_rules *rules, struct mk_arena *arena,
-                        struct mk_fault *reterr);
+[[nodiscard]] int proven_answer_check(struct proven_answer *ret, struct mk_bytes proof,
+                                      const struct coa_coalition_file *f, const char *component,
+                                      const struct mk_query_rules *rules, struct mk_arena *arena,
+                                      struct mk_fault *reterr);
 /** Trusts the calls of the file that verified it. */
 void proven_answer_name(struct proven_answer *io, struct mk_arena *arena);
 /** MK_EREFUSED; MK_EINVALID after a complaint. */

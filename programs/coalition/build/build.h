@@ -82,7 +82,7 @@ void build_remove(const char *folder);
 /** "folder/name". */
 const char *build_path(struct build *b, const char *folder, const char *name);
 /** Writes a file, and creates its parent folders. It is not synced. */
-int build_write(struct build *b, const char *path, struct mk_bytes content);
+[[nodiscard]] int build_write(struct build *b, const char *path, struct mk_bytes content);
 /** Writes a table of tools/embed below a folder. */
 int build_unpack(struct build *b, const char *folder, const char *const (*files)[2]);
 /** The hash of such a table, to name what is made from it in the cache. */
@@ -143,9 +143,9 @@ int build_seal(struct build *b, const char *path, const char *compiler);
  * takes a reference to the interpreter. */
 int build_seal_image(struct build *b, struct wasm_module *interpreter, struct wasm_build how);
 /** code_read_file(), with a complaint. */
-int build_read_file(struct mk_buf *out, const char *path);
+[[nodiscard]] int build_read_file(struct mk_buf *out, const char *path);
 /** Reads a module from a file that the user named. It is given. */
-int build_read_module(struct wasm_module **ret, const char *path);
+[[nodiscard]] int build_read_module(struct wasm_module **ret, const char *path);
 
 /* --- --check (compare.c) ---------------------------------------------------------------------- */
 

@@ -12,6 +12,7 @@
 #include "tilde.h"
 #include "known_services.h"
 
+#include <internal/assert.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -331,10 +332,10 @@ static void parser_end(struct parser *p)
 
     parser_usage(p, call->command); /* parser_options() found it sound */
     if (!call->command->offline) {
-        usage_parse(&call->usage, "[--key FILE]", NULL);
+        MK_MUST(usage_parse(&call->usage, "[--key FILE]", NULL));
         call->common.arena = &p->arena;
-        usage_parse(&call->common, "--ticket FILE... --attest FILE --through ADDR... --timeout S",
-                    NULL);
+        MK_MUST(usage_parse(&call->common,
+                            "--ticket FILE... --attest FILE --through ADDR... --timeout S", NULL));
     }
     parser_take_all(p, n);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;

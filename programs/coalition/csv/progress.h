@@ -38,7 +38,7 @@ struct csv_progress {
 /** Creates or reads the file, and locks it. These three return a status, after a complaint. */
 int csv_progress_open(struct csv_progress *p);
 /** The record and the refusals are durable when it returns 0. */
-int csv_progress_save(struct csv_progress *p);
+[[nodiscard]] int csv_progress_save(struct csv_progress *p);
 /** Prints the saved refusals on standard error. */
 int csv_progress_show_refusals(const struct csv_progress *p);
 /** Removes the file if it has no record. */

@@ -15,8 +15,8 @@ struct csv_rows {
 
 /** Checks the whole file, and writes the rows that begin at from_line or later to io->spool. So
  * what is sent was checked, whatever happens to the file. A status, after a complaint. */
-int csv_rows_load(struct csv_rows *io, const char *path, const struct coa_call *call,
-                  uint64_t from_line);
+[[nodiscard]] int csv_rows_load(struct csv_rows *io, const char *path, const struct coa_call *call,
+                                uint64_t from_line);
 /** Reads the next row from the spool. False: it cannot be read. */
 bool csv_rows_next(struct csv_rows *rows, uint64_t *ret_line, struct mk_buf *ret_command);
 

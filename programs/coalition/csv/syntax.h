@@ -32,7 +32,7 @@ struct csv_reader {
 };
 
 /** Reads the next row that has a cell which is not blank. At the end, r->n is 0. MK_EMALFORMED. */
-int csv_read(struct csv_reader *r, struct mk_fault *reterr);
+[[nodiscard]] int csv_read(struct csv_reader *r, struct mk_fault *reterr);
 void csv_reader_done(struct csv_reader *r);
 
 /** Appends a cell that has no formula for a spreadsheet, is not empty, and is not `null`. */

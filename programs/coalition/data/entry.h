@@ -57,8 +57,8 @@ int entry_complain(const struct entry_call *c, int err, const struct mk_fault *f
 
 /* entry_newest.c */
 /** A status. */
-int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
-                     uint64_t *ret_version);
+[[nodiscard]] int entry_begin_read(struct entry_call *c, const struct mk_bytes *key,
+                                   struct mk_bond **ret, uint64_t *ret_version);
 bool entry_early_take(struct entry_call *c, struct entry_early *e);
 
 /* entry_get.c; each returns a status */
@@ -69,7 +69,7 @@ int entry_get_from_producer(const struct entry_call *c);
 /** Sets c->spec and its component to the one surface that the options leave. */
 int entry_find_surface(struct entry_call *c);
 /** Refuses the words and options of `get` that do not apply to a surface of that kind. */
-int entry_check_options(const struct entry_call *c, enum mk_surface_kind kind);
+[[nodiscard]] int entry_check_options(const struct entry_call *c, enum mk_surface_kind kind);
 
 /* entry_print.c */
 void entry_print(struct mk_str word, char end);

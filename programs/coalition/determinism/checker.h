@@ -35,7 +35,7 @@ void checker_progress(const char *what);
 
 /* against.c */
 /** Compares the layouts with a handshake or with stored data. Returns an exit status. */
-int against_check(const struct coa_organism_file *f, const char *path);
+[[nodiscard]] int against_check(const struct coa_organism_file *f, const char *path);
 /** Warns if members cannot store the layouts, and so cannot compare them. */
 void against_warn_if_too_long(const struct coa_organism_file *f);
 
@@ -82,6 +82,6 @@ void pythons_done(struct checker_pythons *p);
 
 /* defaults.c */
 /** Verifies the defaults of the service's calls, and warns of what older clients send. A status. */
-int defaults_check(const struct coa_service *s);
+[[nodiscard]] int defaults_check(const struct coa_service *s);
 
 #endif

@@ -34,7 +34,7 @@ struct replica_kind {
 
 /* replica.c */
 /** An unlinked file of these steps, as a descriptor that a child inherits; -1 with errno. */
-int replica_write_steps(const struct organism_step *steps, size_t n);
+[[nodiscard]] int replica_write_steps(const struct organism_step *steps, size_t n);
 /** Runs the steps of that file in this process, and writes the records to descriptor 0. `timed`:
  * steps have a limit of CPU time. Returns an exit status. */
 int replica_run(const struct organism *o, const void *content, int steps_fd, bool restores,

@@ -280,9 +280,10 @@ static bool trials_add_follower(struct trials *t, const struct trials_variant *v
     for (size_t i = 0; from != NULL && input != NULL && i < b->type->n_fields; i++) {
         const struct mk_field *to = &b->type->fields[i], *f = trials_match(v->base->type, to);
 
+        /* A field of another type keeps its value. */
         if (f != NULL && mk_encoded_len(f->type, from + f->offset) <= MK_KEY_MAX)
-            mk_decode(input + to->offset, to->type,
-                      mk_encode_in(&scratch, f->type, from + f->offset), &scratch, NULL);
+            (void)mk_decode(input + to->offset, to->type,
+                            mk_encode_in(&scratch, f->type, from + f->offset), &scratch, NULL);
         else if (f == NULL && !numbered && to->type->kind <= MK_KIND_I128)
             numbered = extremes_number(&e, to->type, input + to->offset, number);
     }

@@ -146,6 +146,7 @@ void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
             why != NULL)
             doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, "see `coalition status --node @`",
                         "%s: %s", c->label, why);
+        /* It notes what it finds. */
         (void)doctor_check_undecided(d, c->label, c->undecided_blocks, &own, 1);
         doctor_check_skipped(d, c->label, c->json, &own, 1);
         doctor_check_older_readers(d, c->label, &own, 1);

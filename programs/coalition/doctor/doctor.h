@@ -113,8 +113,8 @@ void doctor_check_code_of(struct doctor *d, const json_t *node, const char *host
 void doctor_check_skipped(struct doctor *d, const char *name, const json_t *component,
                           const struct health_member *v, size_t n);
 /** blocked: writes do not succeed. true: a member has not finished a run. */
-bool doctor_check_undecided(struct doctor *d, const char *name, bool blocked,
-                            const struct health_member *v, size_t n);
+[[nodiscard]] bool doctor_check_undecided(struct doctor *d, const char *name, bool blocked,
+                                          const struct health_member *v, size_t n);
 
 /* --- probe.c ---------------------------------------------------------------------------------- */
 

@@ -26,7 +26,7 @@ struct compose_hosts {
 };
 
 /** Reads the words and admits. */
-int compose_hosts_read(struct compose_hosts *h);
+[[nodiscard]] int compose_hosts_read(struct compose_hosts *h);
 void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer);
 /** The values of `committee` and `acl`, as TOML; lent from the arena. */
 const char *compose_hosts_committee(const struct compose_hosts *h);

@@ -6,7 +6,7 @@
 #include "program.h"
 
 /** `operator` and `committee` as a handshake has them. The object is given. */
-json_t *verify_keys_of(struct coa_notes notes);
+[[nodiscard]] json_t *verify_keys_of(struct coa_notes notes);
 /** Appends {path, published, computed} for each key of notes that `stated`, a handshake, does not
  * confirm. Where it states no keys at all, this only warns. path names the member. */
 void verify_keys(json_t *differences, const char *path, const struct coa_notes *notes,

@@ -127,11 +127,11 @@ int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
 /** Sets p->code, once the log is replayed. */
 void fork_code_choose(struct fork *f, struct fork_part *p);
 /** Refuses a module of --program that none of the chosen parts has run. */
-int fork_code_check_given(struct fork *f);
+[[nodiscard]] int fork_code_check_given(struct fork *f);
 /** "the WebAssembly module HASH"; NULL for a native part. */
 const char *fork_code_text(struct fork *f, const struct fork_part *p);
 /** Gives the new node those modules, and allows them. */
-int fork_code_write(struct fork *f, struct fork_part *p);
+[[nodiscard]] int fork_code_write(struct fork *f, struct fork_part *p);
 
 /* --- survey.c --------------------------------------------------------------------------------- */
 
@@ -147,16 +147,16 @@ int fork_stage_close(struct fork *f, int status);
 /** The absolute path of a file in it. */
 const char *fork_path(struct fork *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Writes a file durably, and makes the folders above it. text is emptied. */
-int fork_write(const char *path, struct mk_buf *text, unsigned mode);
+[[nodiscard]] int fork_write(const char *path, struct mk_buf *text, unsigned mode);
 
 /* --- the steps, in their order ---------------------------------------------------------------- */
 
 /** Writes the public files, and reads them back into each `fork`. */
-int fork_write_public(struct fork *f);
+[[nodiscard]] int fork_write_public(struct fork *f);
 /** Stores each part's state, or what else is kept of it. */
-int fork_write_state(struct fork *f);
+[[nodiscard]] int fork_write_state(struct fork *f);
 /** Writes the settings and the node file. */
-int fork_write_node(struct fork *f);
+[[nodiscard]] int fork_write_node(struct fork *f);
 
 /* --- report.c --------------------------------------------------------------------------------- */
 

@@ -150,7 +150,9 @@ static void source_gather_hosts(struct fork *f)
 {
     struct mk_arena *a = &f->arena;
 
-    later_hosts_read(program_io(), &f->hosts, mk_files_beside(a, f->config, MK_STR(".")), a, NULL);
+    /* The node file and the parts name hosts too. */
+    (void)later_hosts_read(program_io(), &f->hosts, mk_files_beside(a, f->config, MK_STR(".")), a,
+                           NULL);
     f->hosts = coa_contacts_merge(f->hosts, f->generations.node.peers, a);
     for (const struct fork_part *p = f->parts; p != NULL; p = p->next)
         f->hosts = coa_contacts_merge(f->hosts, coa_file_contacts(&p->file, a), a);
@@ -181,7 +183,7 @@ static int source_read_node(struct fork *f, struct mk_fault *reterr)
     if (f->generations.config == NULL) {
         struct coa_node_file unused = {0};
 
-        load_node(&unused, f->config, reterr); /* for its message */
+        (void)load_node(&unused, f->config, reterr); /* it is called for its message */
         coa_node_file_done(&unused);
         return MK_EINVALID;
     }

@@ -10,10 +10,10 @@
 /* Each has a file of its own. */
 int image_build(int argc, char **argv);
 int image_measure(int argc, char **argv);
-int image_verify(int argc, char **argv);
+[[nodiscard]] int image_verify(int argc, char **argv);
 int image_kernel(int argc, char **argv);
 int image_boot(int argc, char **argv);
-int image_check(int argc, char **argv);
+[[nodiscard]] int image_check(int argc, char **argv);
 
 /** On any other system, says that `image VERB` needs Linux, and exits. */
 void image_require_linux(const char *verb);
@@ -29,9 +29,9 @@ struct image {
  * the recipe names none. */
 int image_assemble(struct image *io, const char *recipe, const char *kernel);
 /** Reads an image's folder, and refuses one whose files are not those of its manifest. */
-int image_load(struct image *io, const char *dir);
+[[nodiscard]] int image_load(struct image *io, const char *dir);
 /** The same of a folder; of a manifest.json it reads only that. */
-int image_load_any(struct image *io, const char *path);
+[[nodiscard]] int image_load_any(struct image *io, const char *path);
 /** Computes what is measured of the three files. 0, or MK_EMALFORMED with the file's name. */
 int image_digest(struct image_digests *ret, const struct image *image, struct mk_fault *reterr);
 /** Does this firmware put IMAGE_INITRD_WORD first (firmware.c)? 0; MK_ENOTFOUND: its code does not

@@ -135,6 +135,7 @@ static void node_warn_of_local_network(struct node_process *r)
     r->no_route_ns = mk_now(r->loop) + MK_LOCAL_NETWORK_LOG_S * MK_S;
     io_log_warning(program_io(), "network", "there is no route to a host in the local network",
                    "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+    /* The log has the warning too. */
     (void)write_file(mk_files_beside(&arena, r->config, MK_STR(NOTICES_NO_ROUTE_FILE)),
                      MK_BYTES("", 0), 0600, NULL);
     mk_arena_done(&arena);

@@ -49,7 +49,7 @@ int host_create_directory(const char *dir);
 /** Checks that dir is writable. Root first becomes its owner. */
 int host_become_owner(const char *dir);
 /** Refuses an existing file of the node in dir, unless it is the caller's or root's. */
-int host_check_owner(const char *dir, const char *file);
+[[nodiscard]] int host_check_owner(const char *dir, const char *file);
 /** The directory of the current checkout's society, for a line that names none; or wrong_usage().
  */
 const char *host_default_society(void);
@@ -59,13 +59,13 @@ bool host_is_service(const char *dir);
 const char *host_start_command(const char *dir);
 /** Writes the node file in dir. If that changes it under a node of `host start`, the next `host
  * start` restarts the node. */
-int host_save_config(const char *dir, struct mk_bytes text);
+[[nodiscard]] int host_save_config(const char *dir, struct mk_bytes text);
 /** Restarts the node in dir if `host start` runs it, and otherwise asks the user to. */
 int host_restart(const char *dir);
 /** Creates a folder of mode 0700, unless it exists. */
 int host_make_folder(const char *path);
 /** The peer of the key at path. With `create`, a missing key is made. */
-int host_load_peer(struct mk_peer *ret, const char *path, bool create);
+[[nodiscard]] int host_load_peer(struct mk_peer *ret, const char *path, bool create);
 /** Links stay unresolved: those of a Kubernetes volume point into a folder that each update
  * renames. */
 const char *host_absolute(struct mk_arena *arena, const char *path);
@@ -93,12 +93,12 @@ const char *host_choose_http(struct mk_arena *arena, const char *dir, const char
 /** Sets a key in a node file's text to a TOML value. These functions return an exit status. */
 int host_set_key(struct mk_buf *io, const char *key, const char *value);
 /** Saves a node file with its present mode. */
-int host_rewrite_file(const char *config, struct mk_bytes text);
+[[nodiscard]] int host_rewrite_file(const char *config, struct mk_bytes text);
 /** The same, and restarts a node that `host start` runs. */
-int host_replace_file(const char *config, struct mk_bytes text);
+[[nodiscard]] int host_replace_file(const char *config, struct mk_bytes text);
 
 /** Carries the address that `host address` has added to the file `config` over to a new text. */
-int host_keep_url(struct mk_buf *io, const char *config, struct mk_arena *arena);
+[[nodiscard]] int host_keep_url(struct mk_buf *io, const char *config, struct mk_arena *arena);
 
 /** The `http` of the node file in dir; NULL: there is none. */
 const char *host_stated_http(struct mk_arena *arena, const char *dir);
@@ -111,9 +111,9 @@ struct host_public {
     json_t *files;            /* [{name, text}]; given */
 };
 /** dir is the node's, and absolute. Nothing is written yet. */
-int host_public_read(struct host_public *ret, const char *source, const char *dir,
-                     struct mk_arena *arena);
-int host_public_write(const struct host_public *p, struct mk_arena *arena);
+[[nodiscard]] int host_public_read(struct host_public *ret, const char *source, const char *dir,
+                                   struct mk_arena *arena);
+[[nodiscard]] int host_public_write(const struct host_public *p, struct mk_arena *arena);
 
 /** What a node file is made from. */
 struct host_plan {

@@ -43,7 +43,7 @@ int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const 
 /** Copies each module of --program into the node's folder, with its interpreter if that is beside
  * it or beside `source`, which may be NULL. That allows nothing. Without a module it does nothing.
  */
-int host_code_keep_given(const char *config, const char *source);
+[[nodiscard]] int host_code_keep_given(const char *config, const char *source);
 
 /** For a proposal: checks the engine, gets the organism's first module from here or from `from`,
  * keeps it without allowing it, and appends its description. Errors are the library's. */

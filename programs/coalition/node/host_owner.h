@@ -18,7 +18,7 @@ struct host_owner {
 int host_owner_open(struct host_owner *ret, const char *dir);
 void host_owner_close(struct host_owner *o);
 /** Asks the node for o->site.status. */
-int host_owner_read_status(struct host_owner *o);
+[[nodiscard]] int host_owner_read_status(struct host_owner *o);
 /** The status for an error of a request to the node; 0 for none. */
 int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why);
 /** Runs the loop for a moment, between two requests. */

@@ -60,7 +60,7 @@ static const char *ports_free_http(struct mk_arena *arena, const char *listen)
     if (!ports_loopback(&ip, listen, arena))
         ip.s_addr = htonl(INADDR_LOOPBACK);
     if (colon != NULL)
-        (void)parse_u64(&peer_port, colon + 1, UINT16_MAX);
+        (void)parse_u64(&peer_port, colon + 1, UINT16_MAX); /* any first choice will do */
     port = (unsigned)peer_port + (PORTS_HTTP - PORTS_PEER);
     if (port > UINT16_MAX - PORTS_TRIES)
         port = (unsigned)peer_port - (PORTS_HTTP - PORTS_PEER);

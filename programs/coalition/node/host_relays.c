@@ -87,7 +87,7 @@ struct coa_contacts host_relays_in_use(const char *config, struct mk_arena *a)
     struct coa_contacts all;
     struct present p;
 
-    (void)present_load(program_io(), &p, config, NULL);
+    (void)present_load(program_io(), &p, config, NULL); /* it lists whatever it can read */
     all = node_relays_of(&p, a);
     present_done(&p);
     return all;
@@ -133,7 +133,7 @@ int host_relays_change(struct mk_buf *io, const char *config, const struct relay
     struct present p;
     int status = host_is_service(dir) ? host_become_owner(dir) : 0;
 
-    (void)present_load(program_io(), &p, config, NULL);
+    (void)present_load(program_io(), &p, config, NULL); /* it lists whatever it can read */
     if (status == 0)
         status = host_check_owner(dir, config);
     if (status == 0)

@@ -23,7 +23,7 @@ struct relay_words {
 struct coa_contacts host_relays_parse(const struct relay_words *w, struct mk_arena *a);
 /** The directory's list. */
 struct coa_contacts host_relays_load(const char *dir, struct mk_arena *a);
-int host_relays_save(const char *dir, struct coa_contacts relays, struct mk_arena *a);
+[[nodiscard]] int host_relays_save(const char *dir, struct coa_contacts relays, struct mk_arena *a);
 /** Adds them to `peers` in the text of a node file. */
 int host_relays_put(struct mk_buf *io, struct coa_contacts relays, struct mk_arena *a);
 /** Those that the node of that file reports. */

@@ -314,7 +314,7 @@ int host_save_config(const char *dir, struct mk_bytes text)
     struct mk_bytes old = {0};
     int status = 0;
 
-    (void)load_kept(&a, config, &old, NULL);
+    (void)load_kept(&a, config, &old, NULL); /* an unreadable file counts as an empty one */
     if (!mk_bytes_eq(old, text) && supervisor_holder(dir, SUPERVISOR_RUNS) > 0)
         status = save_file(host_path(&a, dir, START_STALE), MK_BYTES("", 0), 0644);
     if (status == 0)
@@ -330,6 +330,7 @@ static int start_prepare(struct start *s)
     struct mk_bytes before = {0}, after = {0};
     int status;
 
+    /* An unreadable file counts as an empty one. */
     (void)load_kept(&s->arena, s->config, &before, NULL);
     status = start_configure(s);
     (void)load_kept(&s->arena, s->config, &after, NULL);

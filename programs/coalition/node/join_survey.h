@@ -45,6 +45,7 @@ int join_survey(struct join_survey *ret, struct join_wish *w);
 void join_survey_done(struct join_survey *s);
 /** Complains of the chosen committees whose ACL wants a ticket that dir lacks, and warns of other
  * clauses that a member must meet. A status. */
-int join_check_acls(const struct join_survey *s, const struct mk_peer *self, const char *dir);
+[[nodiscard]] int join_check_acls(const struct join_survey *s, const struct mk_peer *self,
+                                  const char *dir);
 
 #endif

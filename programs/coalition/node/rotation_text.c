@@ -118,7 +118,7 @@ static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *
     size_t n = 0;
     int rv;
 
-    present_read(&p, s->config, NULL); /* it lists whatever it can read */
+    (void)present_read(&p, s->config, NULL); /* it lists whatever it can read */
     running = mk_arena_take(&arena, (p.n + 1) * sizeof *running);
     for (size_t i = 0; i < p.n; i++)
         running[owner.n_running++] = p.v[i].reference;

@@ -84,7 +84,7 @@ static bool access_node_runs(const char *path, const struct mk_id *stable_id)
     struct present p;
     bool runs = false;
 
-    present_read(&p, path, NULL);
+    (void)present_read(&p, path, NULL); /* it lists whatever it can read */
     for (size_t i = 0; i < p.n; i++)
         runs |= !p.v[i].replica && mk_id_eq(&p.v[i].stable_id, stable_id);
     present_done(&p);

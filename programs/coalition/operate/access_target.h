@@ -29,7 +29,7 @@ int access_target_open(struct access_target *ret, const char *path, const char *
                        uint32_t timeout_ms);
 void access_target_close(struct access_target *t);
 /** One attempt to renew t->view. */
-int access_target_read(struct access_target *t, struct mk_fault *reterr);
+[[nodiscard]] int access_target_read(struct access_target *t, struct mk_fault *reterr);
 /** Does that component's file have the clause `listed`? It prints nothing, and asks nobody. */
 bool access_target_is_listed(const char *path, const char *component);
 /** A status: refuses a component without that clause, and says how it gets it. */

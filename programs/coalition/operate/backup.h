@@ -62,7 +62,7 @@ int backup_make_parents(const char *path);
 /** The BLAKE3 of a file. Its size is added to *io_bytes. */
 int backup_hash(const char *path, struct mk_id *ret, uint64_t *io_bytes);
 /** Makes a file and its name durable. */
-int backup_sync(const char *path);
+[[nodiscard]] int backup_sync(const char *path);
 /** Removes a folder that this command made, with all that is in it. */
 void backup_discard(const char *folder);
 /** The copy of a file that a node names, below the folder of restore_unpack(); else path itself. */
@@ -98,8 +98,9 @@ json_t *backup_describe(const struct backup_node *n, const struct mk_stored_log 
 /** The component of such an object, or else its deployment. */
 const char *backup_name_of(const json_t *log);
 /** mk_stored_logs_check() of a folder; it returns that function's code, and does not complain. */
-int backup_check_logs(const char *folder, const struct store_key *key, struct mk_stored_logs *ret,
-                      struct mk_arena *a, struct mk_fault *reterr);
+[[nodiscard]] int backup_check_logs(const char *folder, const struct store_key *key,
+                                    struct mk_stored_logs *ret, struct mk_arena *a,
+                                    struct mk_fault *reterr);
 
 /* --- backup_load.c ---------------------------------------------------------------------------- */
 
@@ -107,12 +108,12 @@ int backup_check_logs(const char *folder, const struct store_key *key, struct mk
  * finish or a module cannot run, it warns and adds the component's name as a key to io_unloaded.
  * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable;
  * MK_ENOMEM: this host has no memory to spare for it, and a warning has said so. */
-int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
-                     const struct store_key *key, struct mk_fault *reterr);
+[[nodiscard]] int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
+                                   const struct store_key *key, struct mk_fault *reterr);
 /** Adds the name of each of a manifest's logs, from that index on, to its BACKUP_NOT_LOADED. */
 void backup_note_not_loaded(json_t *io_manifest, size_t first);
 /** Fails if a society's host or agent could not read its membership from this folder. */
-int backup_check_membership(const char *folder);
+[[nodiscard]] int backup_check_membership(const char *folder);
 
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 

@@ -15,7 +15,7 @@ bool backup_is_of_directory(const json_t *manifest);
 /** *ret is given. Its `node`, the keys of its `files`, and the items of `stores`, `folders`,
  * `executables` and `keys_left_out` are relative paths that stay in their
  * folder. path is for messages. MK_EMALFORMED. */
-int backup_manifest_parse(json_t **ret, const char *path, struct mk_bytes text,
-                          struct mk_fault *reterr);
+[[nodiscard]] int backup_manifest_parse(json_t **ret, const char *path, struct mk_bytes text,
+                                        struct mk_fault *reterr);
 
 #endif

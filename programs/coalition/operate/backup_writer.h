@@ -39,7 +39,7 @@ struct backup_store {
     struct mk_stored_logs logs;     /* set by the copy */
 };
 /** Copies and verifies it, and adds its logs to the manifest. */
-int backup_add_store(struct backup *b, struct backup_store *s);
+[[nodiscard]] int backup_add_store(struct backup *b, struct backup_store *s);
 
 /* --- backup_directory.c ----------------------------------------------------------------------- */
 

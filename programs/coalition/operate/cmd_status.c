@@ -612,6 +612,7 @@ static void status_print_all(const struct status_input *in, const json_t *spanne
         in->detail == STATUS_BRIEF && spanned == NULL ? STATUS_USUAL : in->detail;
     struct present node;
 
+    /* It lists whatever it can read. */
     (void)present_read(&node, in->file != NULL ? in->file : in->node, NULL);
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
         status_print_spanned(in, json_array_get(spanned, i), spanned);

@@ -345,7 +345,8 @@ static int tickets_ask_hosts(const struct tickets_input *in, const struct issuer
     _Static_assert(REVOKE_MAX <= MEMBERSHIP_JTIS_MAX, "the query has room for every --jti");
     m.loop = loop;
     if (rv == 0 && membership_read(&m, loop, m.folder, NULL) != 0) /* a copy of the public files */
-        membership_charter_read(&m.charter, loop, m.folder, NULL);
+        /* The charter stays NULL if this fails too. */
+        (void)membership_charter_read(&m.charter, loop, m.folder, NULL);
     if (m.charter != NULL && mk_id_eq(&m.charter->ids.tickets_root, &i->ids.tickets_root)) {
         door_proxy_and_roots_recall(loop, m.folder, NULL);
         rv = membership_query_wait(&call, &m, NULL, &q, in->revoke.timeout_ms / 2);

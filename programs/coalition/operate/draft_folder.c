@@ -4,6 +4,7 @@
 #include "rotate_draft.h"
 #include "target.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #define DRAFT_REQUEST "request.txt" /* the options that made the files; written after them */
@@ -58,19 +59,25 @@ static void draft_use_saved(struct rotate_draft *d, struct rotation_options *io)
     io->coalition = draft_saved(d, io->folder, "coalition");
 }
 
-static struct mk_str draft_saved_request(struct rotate_draft *d, const char *folder)
+static int draft_saved_request(struct rotate_draft *d, struct mk_str *ret, const char *folder,
+                               struct mk_fault *reterr)
 {
+    const char *path = draft_path(d, folder, DRAFT_REQUEST);
     struct mk_bytes saved = mk_str_bytes(MK_STR("begun without a proposal"));
 
-    if (path_exists(draft_path(d, folder, DRAFT_REQUEST)))
-        load_kept(&d->arena, draft_path(d, folder, DRAFT_REQUEST), &saved, NULL);
-    return mk_str_trim(mk_bytes_str(saved));
+    if (path_exists(path))
+        MK_TRY(load_kept(&d->arena, path, &saved, reterr));
+    *ret = mk_str_trim(mk_bytes_str(saved));
+    return 0;
 }
 
 static int draft_resume(struct rotate_draft *d, struct rotation_options *io)
 {
-    const struct mk_str request = draft_saved_request(d, io->folder);
+    struct mk_fault fault;
+    struct mk_str request;
 
+    if (draft_saved_request(d, &request, io->folder, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
     if (!mk_str_eq(request, d->request))
         return complain(STATUS_USAGE,
                         "%s belongs to another rotation (%.*s); repeat that command, or choose "
@@ -98,7 +105,7 @@ static const char *draft_stale_member(struct rotate_draft *d, const struct rotat
 
     if (o->after == NULL || target_kind_of(o->before) != TARGET_NODE)
         return NULL;
-    present_read(&p, o->before, NULL);
+    (void)present_read(&p, o->before, NULL); /* it lists whatever it can read */
     if (coa_file_open(&new, target_openable(o->after), disk_loader(), NULL) == 0 &&
         new.alone == NULL) {
         for (size_t i = 0; advice == NULL && new.organisms != NULL && i < new.config.organisms.n;
@@ -142,10 +149,12 @@ bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o)
 static bool draft_must_adapt(struct rotate_draft *d, const struct rotation_options *o)
 {
     struct coa_coalition_file old = {0};
+    struct mk_str request;
     bool must = false;
 
     if (draft_has_begun(d, o->folder))
-        return mk_str_starts(draft_saved_request(d, o->folder), "OLD NEW" DRAFT_GIVEN);
+        return draft_saved_request(d, &request, o->folder, NULL) == 0 &&
+               mk_str_starts(request, "OLD NEW" DRAFT_GIVEN);
     if (coa_file_open(&old, target_openable(o->before), disk_loader(), NULL) == 0)
         must = old.alone == NULL || !mk_peer_eq(&old.alone->notes.operator.v, &o->keys.v[0].peer) ||
                (o->state == ROTATION_STATE_KEEP && target_kind_of(o->before) != TARGET_FILE);

@@ -69,7 +69,8 @@ int restore_tree(struct restore *r);
 /** Writes all below BACKUP/outside into folder/outside. */
 int restore_outside(struct restore *r, const char *folder);
 /** Writes the logs and snapshots of the store at `prefix` in the backup into dir, or all else. */
-int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir);
+[[nodiscard]] int restore_store_part(struct restore *r, const char *prefix, bool logs,
+                                     const char *dir);
 /** Marks r->logs and the components of r->node as restored, in dir. */
 int restore_mark(struct restore *r, const char *dir);
 /** The time of the backup, as Unix time in ms; 0: the manifest has none. */

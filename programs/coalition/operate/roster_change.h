@@ -20,9 +20,10 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
                         struct mk_peer room[2 * MK_ROSTER_MAX], const struct mk_roster *present);
 /** A leader of an older release would accept a peer that the ACL does not list, and then wait for
  * it in vain. */
-int roster_change_check_unlisted(const struct roster_change *x, const struct component *c,
-                                 const struct mk_component_status *component,
-                                 const struct mk_roster *present);
+[[nodiscard]] int roster_change_check_unlisted(const struct roster_change *x,
+                                               const struct component *c,
+                                               const struct mk_component_status *component,
+                                               const struct mk_roster *present);
 /** Warns if the next roster tolerates fewer failed or Byzantine members than the present one. */
 void roster_change_warn(const struct roster_change *x, const struct mk_component_status *component,
                         const struct mk_roster *next);
@@ -33,8 +34,8 @@ bool roster_change_offer_raise(const struct mk_component_status *component,
 struct mk_fault roster_change_advice(const struct mk_component_status *component,
                                      const struct mk_roster *next);
 /** The epoch has begun: is its roster the one that was asked for? */
-int roster_change_verify(const struct mk_component_status *component, const struct mk_roster *next,
-                         enum mk_trust_rule takes);
+[[nodiscard]] int roster_change_verify(const struct mk_component_status *component,
+                                       const struct mk_roster *next, enum mk_trust_rule takes);
 /** Reports a member's refusal of a change that is to take that rule. */
 int roster_change_refused(int rv, const struct mk_fault *why,
                           const struct mk_component_status *component, enum mk_trust_rule takes);

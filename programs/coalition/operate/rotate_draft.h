@@ -34,8 +34,8 @@ bool draft_admits_all(const struct rotate_draft *d);
 /** Does the rotation use DIR/new? Valid after draft_open(). */
 bool draft_writes_new(const struct rotate_draft *d);
 /** A peer id, a contact, or the name of a known host. MK_EINVALID. */
-int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
-                    struct mk_fault *reterr);
+[[nodiscard]] int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
+                                  struct mk_fault *reterr);
 /** Reads the old files into d->files, and makes the new ones if they are wanted. It writes nothing.
  */
 int draft_make(struct rotate_draft *d, const struct rotation_options *o);
@@ -49,7 +49,7 @@ bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o);
  */
 int draft_open(struct rotate_draft *d, struct rotation_options *io);
 /** Writes a new draft into the folder, and points io at that. */
-int draft_save(struct rotate_draft *d, struct rotation_options *io);
+[[nodiscard]] int draft_save(struct rotate_draft *d, struct rotation_options *io);
 void draft_done(struct rotate_draft *d);
 
 #endif

@@ -164,6 +164,7 @@ void project_record_node(const char *folder, const char *const *command)
     if (!project_is_node_recorded(folder, command) &&
         record_ensure_key(record_key_path(&a), NULL) == 0)
         text = record_node_text(&a, folder, command);
+    /* The node runs without this record too. */
     if (text != NULL)
         (void)mk_files_store(mk_files_join(&a, folder, MK_STR(PROJECT_NODE_RECORD)), 0, 0600,
                              MK_BYTES(text, strlen(text)), NULL);

@@ -118,29 +118,29 @@ int up_add_organism(struct up *u, const char *path);
 int up_collect_lattices(struct up *u);
 struct emit_coalition;
 /** Writes DIR/lattice-N.toml for the N-th [[lattice]] if it runs here, and names it in io. */
-int up_write_lattices(struct up *u, struct emit_coalition *io);
+[[nodiscard]] int up_write_lattices(struct up *u, struct emit_coalition *io);
 /** Makes DIR, holds its lock, and lays it out or takes it over. */
 int up_open_directory(struct up *u);
 int up_make_dir(const char *path);
 /** Writes the buffer and frees it. */
-int up_put_file(const char *path, struct mk_buf *taken);
+[[nodiscard]] int up_put_file(const char *path, struct mk_buf *taken);
 /** The key of a file; path NULL: a new one. */
 int up_take_key(struct mk_key *ret, const char *path);
-int up_save_key(const struct mk_key *key, const char *path);
+[[nodiscard]] int up_save_key(const struct mk_key *key, const char *path);
 /** The file in seats/ with that peer's key, or NULL. */
 int up_find_seat(struct up *u, const struct part *p, const struct mk_peer *peer, const char **ret);
 /** The absolute path of the settings for that seat (may be NULL), or NULL; they are checked. */
 int up_find_settings(struct up *u, const struct part *p, const char *seat, const char **ret);
 /** Makes or loads the operators and puts them into the contents. It writes nothing. */
 int up_choose_operators(struct up *u);
-int up_save_operators(struct up *u);
+[[nodiscard]] int up_save_operators(struct up *u);
 /** Fills u->outside_peers. */
 int up_collect_peers(struct up *u);
 /** Warns if a node file that is there lacks one of them. */
 void up_check_peers(struct up *u);
 /** Gives each place a key, a port and settings. It writes nothing. */
 int up_plan_nodes(struct up *u);
-int up_write_nodes(struct up *u);
+[[nodiscard]] int up_write_nodes(struct up *u);
 void up_forget_plan(struct up *u);
 /** Visits the node of each place, so some more than once. p is NULL for a replica. */
 int up_each_node(struct up *u, int (*visit)(struct up *u, const char *node, const struct part *p));
@@ -160,7 +160,7 @@ void up_renew_tickets(struct up *u);
 /** Starts every member. */
 int up_start_members(struct up *u);
 /** Has each member's folder what it starts with? */
-int up_check_members(struct up *u);
+[[nodiscard]] int up_check_members(struct up *u);
 /** Do the members refuse their data, because another program wrote it or gave other results? */
 bool up_data_is_incompatible(const struct up *u);
 /** Why `start` or `upgrade` has stopped a member, which no restart can fix; else NULL. */

@@ -254,6 +254,7 @@ static void member_follow(struct up *u, struct child *c)
 
     snprintf(path, sizeof path, "%s/%s/" NOTICES_FILE, u->dir, c->name);
     member_show_output(c);
+    /* There may be no notice yet. */
     (void)notices_read(path, &c->notices_read, member_take_notice, &(struct member_of_up){u, c});
 }
 

@@ -413,10 +413,14 @@ int up_renew_source(struct up *u, const char *node, const struct part *p)
 {
     const char *path = up_node_file(u, node, "node.toml"), *text, *before, *from, *to;
     struct mk_buf b = {0};
+    struct mk_fault fault;
 
     if (p == NULL || !p->source_given)
         return 0;
-    read_file(path, &b, NULL);
+    if (read_file(path, &b, &fault) != 0) {
+        mk_buf_done(&b);
+        return complain(STATUS_USAGE, "%s", fault.text);
+    }
     text = mk_arena_keep(&u->arena, &b).p;
     coa_toml_put(&b, "deployment = \"../%s\", source = ", p->record);
     before = mk_arena_keep(&u->arena, &b).p;

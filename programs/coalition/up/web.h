@@ -30,7 +30,7 @@ void web_close(struct web *w);
 /** The media type for a file's extension; NULL: web pages do not use such files. */
 const char *web_media_type(const char *path);
 /** Appends a regular file of at most 64 MiB. False: it is not one, or cannot be read. */
-bool web_read(struct mk_buf *out, const char *path);
+[[nodiscard]] bool web_read(struct mk_buf *out, const char *path);
 /** The real path of the folder of --site. Returns an exit status. */
 int web_site_root(char out[PATH_MAX], const char *folder);
 /** Appends the file at path, which is decoded and begins with a slash. Returns the HTTP status:

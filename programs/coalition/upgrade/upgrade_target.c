@@ -97,7 +97,7 @@ static void aim_add_node(struct upgrade_target *t, struct aim_choices *io, const
 {
     struct present p;
 
-    present_read(&p, dir, NULL); /* it lists whatever it can read */
+    (void)present_read(&p, dir, NULL); /* it lists whatever it can read */
     for (const struct present_component *c = p.v; c < p.v + p.n; c++) {
         struct aim_choice x = {mk_arena_printf(&t->arena, "%s", c->name), c->deployment,
                                .is_named = aim_is_named(&p, c, io->component),

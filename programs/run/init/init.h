@@ -28,7 +28,7 @@ struct input {
     struct guest_emulator emulator;
 };
 /** Copies the input disk into memory. It fails unless the workload is the measured one. */
-int input_read(struct input *ret);
+[[nodiscard]] int input_read(struct input *ret);
 
 /* quotes.c */
 /** Makes MK_TSM_DIR give quotes: the processor's in a TD, else the emulator's if there is one. */

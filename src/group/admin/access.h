@@ -11,8 +11,8 @@ int mk_group_access(const struct mk_group *g, struct mk_access_view *ret, struct
                     struct mk_fault *reterr);
 uint64_t mk_group_access_version(const struct mk_group *g);
 /** As mk_access_check(), but MK_ENOTSUP only while a member keeps the group from the protocol. */
-int mk_group_check_access(const struct mk_group *g, const struct mk_access_change *c,
-                          struct mk_fault *reterr);
+[[nodiscard]] int mk_group_check_access(const struct mk_group *g, const struct mk_access_change *c,
+                                        struct mk_fault *reterr);
 /** Submits it. 0 does not promise that it is logged. Also MK_ESIGNATURE. */
 int mk_group_change_access(struct mk_group *g, const struct mk_signed_access *x,
                            struct mk_fault *reterr);

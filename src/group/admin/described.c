@@ -64,11 +64,11 @@ static void described_store(struct mk_group *g, const struct mk_machine *m)
     struct mk_bytes stored = {0};
     struct mk_buf own = {0};
 
-    (void)mk_store_get(g->disk, &stored, FACT_LAYOUTS);
+    (void)mk_store_get(g->disk, &stored, FACT_LAYOUTS); /* there may be none */
     if (m->revision >= mk_description_revision(mk_bytes_str(stored)) &&
         mk_description_of(&own, m, m->revision) && own.n <= MK_STORE_VALUE_MAX &&
         !mk_bytes_eq(stored, mk_buf_bytes(&own)))
-        mk_store_put(g->disk, NULL, FACT_LAYOUTS, mk_buf_bytes(&own));
+        mk_store_set(g->disk, NULL, FACT_LAYOUTS, mk_buf_bytes(&own));
     mk_buf_done(&own);
 }
 

@@ -13,8 +13,8 @@ struct mk_group;
 
 /** 0 also if nothing is stored. MK_ENOTSUP with the change. Appends lines to warnings, which may be
  * NULL. */
-int mk_described_check(const struct mk_store_group *disk, const struct mk_machine *m,
-                       struct mk_buf *warnings, struct mk_fault *reterr);
+[[nodiscard]] int mk_described_check(const struct mk_store_group *disk, const struct mk_machine *m,
+                                     struct mk_buf *warnings, struct mk_fault *reterr);
 /** Stores the description when another revision has come into force. */
 void mk_described_turn(struct mk_group *g);
 

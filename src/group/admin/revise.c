@@ -88,7 +88,7 @@ void mk_revise_applied(struct mk_group *g)
     mk_buf_put_u8(&fact, (uint8_t)(g->revise.failed >> 8));
     mk_buf_put_u8(&fact, (uint8_t)note->cause);
     mk_buf_put_str(&fact, g->code.hash);
-    mk_store_put(g->disk, NULL, FACT_FAILED_UPGRADE, mk_buf_bytes(&fact));
+    mk_store_set(g->disk, NULL, FACT_FAILED_UPGRADE, mk_buf_bytes(&fact));
     mk_buf_done(&fact);
     revise_greet_all(g);
 }

@@ -16,6 +16,7 @@ void mk_completed_open(struct mk_group *g)
 {
     struct mk_bytes pc;
 
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &pc, FACT_COMPLETED) == 0)
         (void)mk_decode(&g->completed.stored, &mk_u64_type, pc, NULL, NULL);
     g->completed.index = mk_max(g->completed.stored, g->recorded.own.index);
@@ -24,7 +25,7 @@ void mk_completed_open(struct mk_group *g)
 
 void mk_completed_erase(struct mk_group *g)
 {
-    mk_store_put(g->disk, NULL, FACT_COMPLETED, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_COMPLETED, MK_BYTES(NULL, 0));
 }
 
 void mk_completed_applied(struct mk_group *g)

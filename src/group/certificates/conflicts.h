@@ -43,8 +43,9 @@ int mk_group_conflicts_set_aside(struct mk_group *g, const struct mk_peer *by,
 void mk_conflicts_request(struct mk_buf *out, const struct mk_id *deployment,
                           const struct mk_peer *asker, bool set_aside);
 /** Appends a file from the directory of e, without a group. MK_ENOTFOUND, MK_EIO. */
-int mk_conflicts_read(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
-                      unsigned i, bool aside, struct mk_fault *reterr);
+[[nodiscard]] int mk_conflicts_read(struct mk_env *e, struct mk_buf *out,
+                                    const struct mk_id *deployment, unsigned i, bool aside,
+                                    struct mk_fault *reterr);
 
 /* --- testimony.c: what this member can show of its own history -------------------------------- */
 

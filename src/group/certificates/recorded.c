@@ -195,9 +195,9 @@ uint64_t mk_recorded_put(struct mk_group *g, uint64_t index, const struct mk_id 
 
 void mk_recorded_erase(struct mk_group *g)
 {
-    mk_store_put(g->disk, NULL, FACT_SIGNED, MK_BYTES(NULL, 0));
-    mk_store_put(g->disk, NULL, FACT_OUTVOTED, MK_BYTES(NULL, 0));
-    mk_store_put(g->disk, NULL, FACT_TRAIL, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_SIGNED, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_OUTVOTED, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_TRAIL, MK_BYTES(NULL, 0));
 }
 
 void mk_recorded_close(struct mk_group *g)
@@ -333,7 +333,7 @@ struct mk_bytes mk_recorded_released_tips(const struct mk_group *g)
     struct mk_reader r;
     uint64_t committed, applied;
 
-    (void)mk_store_get(g->disk, &v, FACT_COMMITTED);
+    (void)mk_store_get(g->disk, &v, FACT_COMMITTED); /* there may be none */
     r = (struct mk_reader){v.p, v.n, false};
     committed = mk_read_u64le(&r);
     tips = MK_BYTES(r.p, r.n);

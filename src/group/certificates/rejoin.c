@@ -174,6 +174,7 @@ static struct mk_position rejoin_vouched(const struct mk_group *g)
     struct mk_arena none = {0};
     struct mk_bytes pc;
 
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &pc, FACT_VOUCHED) == 0)
         (void)mk_decode(&p, &mk_position_type, pc, &none, NULL);
     return p;
@@ -292,7 +293,7 @@ void mk_rejoin_begin(struct mk_group *g)
     const uint8_t yes = 1;
 
     g->rejoin.sign_wait = true;
-    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
+    mk_store_set(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
 }
 
 void mk_rejoin_end(struct mk_group *g)
@@ -300,7 +301,7 @@ void mk_rejoin_end(struct mk_group *g)
     uint8_t no = 0;
 
     g->rejoin.sign_wait = false;
-    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
+    mk_store_set(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
     mk_rejoin_announce(g);
     mk_group_changed(g);
 }

@@ -69,7 +69,7 @@ void mk_recorded_rewind(struct mk_group *g);
 /** Does the present state contradict a recorded result? */
 bool mk_recorded_contradicts(const struct mk_group *g);
 /** Compares the present state with the record, and stops the member if it differs. */
-bool mk_recorded_verify(struct mk_group *g, const struct mk_activity *now);
+[[nodiscard]] bool mk_recorded_verify(struct mk_group *g, const struct mk_activity *now);
 /** Stores a result that is about to be signed. Returns the lsn; UINT64_MAX: the member failed. */
 uint64_t mk_recorded_put(struct mk_group *g, uint64_t index, const struct mk_id *result,
                          struct mk_bytes tips);

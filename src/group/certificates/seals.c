@@ -99,6 +99,7 @@ void mk_seals_open(struct mk_group *g)
     struct mk_arena none = {0};
     struct mk_bytes pc;
 
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &pc, FACT_SEAL) == 0)
         (void)mk_decode(&g->seals.own, &mk_log_point_type, pc, &none, NULL);
     if (mk_fact_get_sealed(g, &g->seals.sealed, FACT_SEALED))
@@ -411,9 +412,9 @@ void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
 
 void mk_seals_erase(struct mk_group *g)
 {
-    mk_store_put(g->disk, NULL, FACT_SEAL, MK_BYTES(NULL, 0));
-    mk_store_put(g->disk, NULL, FACT_SEALED, MK_BYTES(NULL, 0));
-    mk_store_put(g->disk, NULL, FACT_SNAPSHOT_SEALS, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_SEAL, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_SEALED, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_SNAPSHOT_SEALS, MK_BYTES(NULL, 0));
 }
 
 /* --- our own seals ---------------------------------------------------------------------------- */

@@ -67,8 +67,8 @@ void mk_rejoin_greet(struct mk_member *m);
 /** Tells the others that this member has begun or ceased to wait. */
 void mk_rejoin_announce(struct mk_group *g);
 /** Do enough members sign for the committee to take that trust with that roster? 0; MK_EREFUSED. */
-int mk_rejoin_check_signers(struct mk_group *g, const struct mk_roster *next,
-                            enum mk_trust_rule takes, struct mk_fault *reterr);
+[[nodiscard]] int mk_rejoin_check_signers(struct mk_group *g, const struct mk_roster *next,
+                                          enum mk_trust_rule takes, struct mk_fault *reterr);
 void mk_rejoin_asked(struct mk_member *m, const struct mk_position *p);
 void mk_rejoin_answered(struct mk_member *m, const struct mk_position *p);
 void mk_rejoin_sign_seat(struct mk_group *g, struct mk_member *to);

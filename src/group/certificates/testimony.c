@@ -119,9 +119,9 @@ void mk_testimony_store(struct mk_group *g)
     struct mk_buf pc = {0};
 
     mk_encode(&pc, &mk_statements_type, &all);
-    (void)mk_store_get(g->disk, &stored, FACT_CERTIFICATES);
+    (void)mk_store_get(g->disk, &stored, FACT_CERTIFICATES); /* there may be none yet */
     if (all.n > 0 && !mk_bytes_eq(stored, mk_buf_bytes(&pc)))
-        mk_store_put(g->disk, NULL, FACT_CERTIFICATES, mk_buf_bytes(&pc));
+        mk_store_set(g->disk, NULL, FACT_CERTIFICATES, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
     mk_arena_done(&arena);
 }

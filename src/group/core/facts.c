@@ -14,7 +14,7 @@ uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type 
     rv = mk_store_put(g->disk, &lsn, fact, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
     if (rv != 0)
-        mk_group_fail(g, rv, "the disk failed");
+        mk_group_fail(g, rv, rv == MK_ELIMIT ? "a value is too large to store" : "the disk failed");
     return lsn;
 }
 

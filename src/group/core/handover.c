@@ -61,7 +61,7 @@ void mk_group_note_operator(struct mk_group *g)
         return;
     peer = mk_state_operator(g->st);
     memcpy(fact + 1, peer.v.b, sizeof peer.v.b);
-    mk_store_put(g->disk, &lsn, FACT_OPERATOR, MK_BYTES(fact, sizeof fact));
+    mk_store_set(g->disk, &lsn, FACT_OPERATOR, MK_BYTES(fact, sizeof fact));
 }
 
 bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)

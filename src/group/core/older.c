@@ -10,7 +10,7 @@ void mk_older_note(struct mk_group *g, const struct mk_link *link)
 {
     if (link != NULL && !mk_link_speaks(link, MK_PROTOCOL_ACCESS) &&
         g->life.state != MK_GROUP_BLANK && !mk_older_was_met(g))
-        (void)mk_store_put(g->disk, NULL, FACT_OLDER, MK_BYTES("\1", 1));
+        mk_store_set(g->disk, NULL, FACT_OLDER, MK_BYTES("\1", 1));
 }
 
 bool mk_older_was_met(const struct mk_group *g)

@@ -74,6 +74,7 @@ static struct mk_trust trusted_stored(const struct mk_group *g, const char *fact
     struct mk_trust t = {0};
     struct mk_bytes pc;
 
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &pc, fact) == 0)
         (void)mk_decode(&t, &mk_trust_type, pc, &none, NULL);
     return t;

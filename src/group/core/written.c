@@ -42,7 +42,7 @@ void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *op
     mk_buf_put(&b, signature.b, sizeof signature.b);
     mk_buf_put_u64le(&b, ops->version);
     mk_buf_put_str(&b, ops->name);
-    mk_store_put(disk, NULL, FACT_MACHINE, mk_buf_bytes(&b));
+    mk_store_set(disk, NULL, FACT_MACHINE, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
@@ -55,7 +55,7 @@ void mk_written_note_simplex(struct mk_store_group *disk)
         return; /* the disk has failed */
     mk_buf_put(&b, v.p, v.n);
     b.p[0] = FORM_SIMPLEX;
-    mk_store_put(disk, NULL, FACT_MACHINE, mk_buf_bytes(&b));
+    mk_store_set(disk, NULL, FACT_MACHINE, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 

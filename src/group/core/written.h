@@ -33,8 +33,8 @@ const char *mk_machine_text(char out[MK_MACHINE_TEXT], struct mk_str name, uint6
 void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *ops);
 /** 0: the machine's log; MK_ENOTFOUND: none is noted (an earlier build wrote it); MK_ENOTSUP, with
  * both machines in reterr: another one's. */
-int mk_written_check(const struct mk_store_group *disk, const struct mk_machine_ops *ops,
-                     struct mk_fault *reterr);
+[[nodiscard]] int mk_written_check(const struct mk_store_group *disk,
+                                   const struct mk_machine_ops *ops, struct mk_fault *reterr);
 /** After mk_written_put(): Simplex orders this log. Earlier releases then refuse to open it. */
 void mk_written_note_simplex(struct mk_store_group *disk);
 bool mk_written_by_simplex(const struct mk_store_group *disk);

@@ -24,7 +24,8 @@ struct mk_file_path mk_file_folder(const struct mk_id *deployment);
 struct mk_file_path mk_file_path(const struct mk_id *deployment, const struct mk_file_id *id,
                                  const struct mk_peer *writer);
 /** The reverse, from a name in the folder. False: it is not one of ours. */
-bool mk_file_parse_name(struct mk_file_id *ret, struct mk_opt_peer *ret_writer, const char *name);
+[[nodiscard]] bool mk_file_parse_name(struct mk_file_id *ret, struct mk_opt_peer *ret_writer,
+                                      const char *name);
 /** Creates the folder durably. */
 int mk_file_make_folder(struct mk_env *e, const struct mk_id *deployment);
 
@@ -38,7 +39,8 @@ int mk_file_get_blocks(struct mk_file *f, struct mk_buf *out, const struct mk_fi
                        uint64_t offset, size_t length);
 /** The same from a whole file, which it opens and closes. MK_ENOTFOUND; MK_EIO: it cannot be opened
  * now. */
-int mk_file_read_piece(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
-                       const struct mk_file_id *id, uint64_t offset, size_t length);
+[[nodiscard]] int mk_file_read_piece(struct mk_env *e, struct mk_buf *out,
+                                     const struct mk_id *deployment, const struct mk_file_id *id,
+                                     uint64_t offset, size_t length);
 
 #endif

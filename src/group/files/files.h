@@ -22,8 +22,8 @@ enum mk_roster_step {
 };
 /** As the leader: will the next roster have each file that a leaving member can still give?
  * s may be NULL. MK_EREFUSED with the reason. */
-int mk_filestore_check_roster(struct mk_filestore *s, const struct mk_roster *next,
-                              enum mk_roster_step step, struct mk_fault *reterr);
+[[nodiscard]] int mk_filestore_check_roster(struct mk_filestore *s, const struct mk_roster *next,
+                                            enum mk_roster_step step, struct mk_fault *reterr);
 
 /** Has it still to fetch what it lacked when it started? Files that come later do not count, or a
  * busy member would never be ready for long. s may be NULL. */

@@ -69,7 +69,7 @@ MK_ENUM_DECLARE(mk_file_news, MK_FILE_NEWS_TABLE)
 
 bool mk_file_id_eq(const struct mk_file_id *a, const struct mk_file_id *b);
 /** Is the piece within the file, and the file within the limit? */
-bool mk_file_get_is_valid(const struct mk_file_get *get);
+[[nodiscard]] bool mk_file_get_is_valid(const struct mk_file_get *get);
 /** The name of the deployment's protocol; returns ret. */
 const char *mk_file_protocol(char ret[MK_NET_PROTO_MAX], const struct mk_id *deployment);
 /** Opens a conversation with that hello; as mk_conv_open(). */

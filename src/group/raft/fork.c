@@ -8,6 +8,7 @@
 #include "group/raft/raft_int.h"
 #include "state/image.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/loop.h>
 
 #define TURN_MS 1000u
@@ -56,22 +57,19 @@ static int fork_put_records(struct mk_store_group *disk, uint64_t *ret_lsn, stru
 {
     const struct mk_founding *f = mk_state_founding(s);
     struct mk_snapshot_meta meta = mk_raft_first_snapshot(f, mk_state_index(s), info);
-    struct mk_buf b = {0};
-    int rv;
+    MK_AUTO_BUF(b);
 
     MK_ASSERT(f->raft_ids.n == 1);
-    mk_store_set_term(disk, NULL, meta.term, 0);
+    MK_TRY(mk_store_set_term(disk, NULL, meta.term, 0));
     mk_written_put(disk, mk_state_machine(s)->ops);
     mk_buf_put_u64le(&b, f->raft_ids.v[0]);
-    mk_store_put(disk, NULL, FACT_RAFT_ID, mk_buf_bytes(&b));
+    MK_TRY(mk_store_put(disk, NULL, FACT_RAFT_ID, mk_buf_bytes(&b)));
     mk_buf_clear(&b);
     mk_encode(&b, &mk_founding_type, f);
-    mk_store_put(disk, NULL, FACT_FOUNDING, mk_buf_bytes(&b));
+    MK_TRY(mk_store_put(disk, NULL, FACT_FOUNDING, mk_buf_bytes(&b)));
     mk_buf_clear(&b);
     mk_snapshot_meta_encode(&meta, &b);
-    rv = mk_store_set_snapshot(disk, ret_lsn, meta.index, mk_buf_bytes(&b), meta.index + 1, true);
-    mk_buf_done(&b);
-    return rv;
+    return mk_store_set_snapshot(disk, ret_lsn, meta.index, mk_buf_bytes(&b), meta.index + 1, true);
 }
 
 static int fork_write(struct mk_env *e, struct mk_store *store, struct mk_state *s)

@@ -5,7 +5,7 @@
 #include "state/fork.h"
 
 /** See mk_replay_fork(). s becomes the new deployment's state. */
-int mk_fork_store(struct mk_env *e, struct mk_state *s, const struct mk_fork_options *o,
-                  struct mk_fault *reterr);
+[[nodiscard]] int mk_fork_store(struct mk_env *e, struct mk_state *s,
+                                const struct mk_fork_options *o, struct mk_fault *reterr);
 
 #endif

@@ -81,7 +81,7 @@ uint64_t mk_group_store_commit(struct mk_group *g)
             mk_recorded_put_tips(g, &b);
         mk_buf_put_u8(&b, 1);
         mk_testimony_store(g);
-        mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
+        mk_store_set(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
         mk_buf_done(&b);
     }
     return g->rollback.lsn;
@@ -199,7 +199,7 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
 
 void mk_rollback_erase(struct mk_group *g)
 {
-    mk_store_put(g->disk, NULL, FACT_COMMITTED, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_COMMITTED, MK_BYTES(NULL, 0));
 }
 
 void mk_rollback_close(struct mk_group *g)

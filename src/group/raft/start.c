@@ -12,6 +12,8 @@
 #include "group/raft/frozen/removal.h"
 #include "group/roster/roster.h"
 
+#include <internal/cleanup.h>
+
 #define START_ENTRIES 2u
 
 static struct mk_configuration start_configuration(const struct mk_founding *f)
@@ -51,31 +53,30 @@ static void start_entries(const struct mk_founding *f, struct mk_entry ret[START
 static int start_store_entries(struct mk_group *g)
 {
     struct mk_entry v[START_ENTRIES];
+    int rv = 0;
 
     start_entries(&g->found.founding, v);
     for (unsigned i = 0; i < START_ENTRIES; i++) {
-        mk_store_append(g->disk, NULL,
-                        &(struct mk_store_entry){i + 1, v[i].term, (uint8_t)v[i].type,
-                                                 MK_BYTES(v[i].blob->p, v[i].blob->n)});
+        if (rv == 0)
+            rv = mk_store_append(g->disk, NULL,
+                                 &(struct mk_store_entry){i + 1, v[i].term, (uint8_t)v[i].type,
+                                                          MK_BYTES(v[i].blob->p, v[i].blob->n)});
         mk_blob_unref(v[i].blob);
     }
-    return mk_store_set_term(g->disk, NULL, 1, 0);
+    return rv != 0 ? rv : mk_store_set_term(g->disk, NULL, 1, 0);
 }
 
 static int start_store_snapshot(struct mk_group *g, struct mk_order_snapshot *s)
 {
     const struct mk_snapshot_meta meta =
         mk_raft_first_snapshot(&g->found.founding, s->index, &s->info);
-    struct mk_buf description = {0};
-    int rv;
+    MK_AUTO_BUF(description);
 
-    mk_store_set_term(g->disk, NULL, meta.term, 0);
+    MK_TRY(mk_store_set_term(g->disk, NULL, meta.term, 0));
     mk_trusted_store(g);
     mk_snapshot_meta_encode(&meta, &description);
-    rv = mk_store_set_snapshot(g->disk, &s->lsn, s->index, mk_buf_bytes(&description), s->index + 1,
-                               true);
-    mk_buf_done(&description);
-    return rv;
+    return mk_store_set_snapshot(g->disk, &s->lsn, s->index, mk_buf_bytes(&description),
+                                 s->index + 1, true);
 }
 
 int mk_raft_begin(struct mk_group *g, struct mk_order_snapshot *first)
@@ -182,6 +183,6 @@ int mk_raft_open(struct mk_group *g, enum mk_order_start start,
 int mk_raft_erase(struct mk_group *g)
 {
     mk_rollback_erase(g);
-    mk_store_put(g->disk, NULL, FACT_REMOVAL, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_REMOVAL, MK_BYTES(NULL, 0));
     return mk_store_drop_log(g->disk);
 }

@@ -30,8 +30,8 @@ bool mk_held_next(const struct mk_serve *s, struct mk_held_moment *ret,
 void mk_held_turn(struct mk_serve *s, uint64_t wanted_from);
 
 /** False: there is no such transaction. is_again: as MK_STEER_KEEP_AGAIN. */
-bool mk_held_keep(struct mk_serve *s, const struct mk_id *id, const struct mk_peer *client,
-                  bool is_again);
+[[nodiscard]] bool mk_held_keep(struct mk_serve *s, const struct mk_id *id,
+                                const struct mk_peer *client, bool is_again);
 void mk_held_release(struct mk_serve *s, const struct mk_id *id, const struct mk_peer *client);
 
 unsigned mk_held_count(const struct mk_serve *s);

@@ -22,8 +22,8 @@ void mk_removal_request_message(struct mk_buf *out, const struct mk_removal_requ
 /** note is copied. */
 void mk_forced_answer(const struct mk_forced *a, enum mk_removal_step step, const char *note);
 /** MK_EREFUSED: a peer that is to leave was on no known roster, nor on `before` (may be NULL). */
-int mk_forced_check_leaving(const struct mk_forced *a, const struct mk_roster *before,
-                            struct mk_fault *reterr);
+[[nodiscard]] int mk_forced_check_leaving(const struct mk_forced *a, const struct mk_roster *before,
+                                          struct mk_fault *reterr);
 /** Is the roster already the requested one? */
 bool mk_forced_is_granted(const struct mk_forced *a);
 /** Then answers whether it certifies writes yet. */

@@ -13,9 +13,9 @@
 void mk_loss_put_message(struct mk_buf *out, const struct mk_recovery *r,
                          const struct mk_log_end *end);
 /** MK_ENOMAJORITY: a member is not linked, so its disk may still exist. */
-int mk_loss_check_links(struct mk_group *g, struct mk_fault *reterr);
+[[nodiscard]] int mk_loss_check_links(struct mk_group *g, struct mk_fault *reterr);
 /** The same, and MK_EREFUSED: the committee cannot continue from this member's log. */
-int mk_loss_check_survivor(struct mk_group *g, struct mk_fault *reterr);
+[[nodiscard]] int mk_loss_check_survivor(struct mk_group *g, struct mk_fault *reterr);
 /** Does this member, or one that answers, have another disk than r names? */
 bool mk_loss_disks_differ(struct mk_group *g, const struct mk_recovery *r);
 /** Drops the other members' signatures of heads that are not certified yet. */

@@ -54,6 +54,7 @@ void mk_restored_open(struct mk_group *g)
 {
     struct mk_bytes pc;
 
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &pc, FACT_RESTORED) == 0)
         (void)mk_decode(&g->restored.epoch, &mk_u64_type, pc, NULL, NULL);
     if (!mk_files_exists(g->env, restored_mark_of(&g->deployment).path, MK_FILES_OWN))

@@ -9,7 +9,7 @@
 #define MK_BARRIERS_OF_ALL_READERS 2000u
 
 /** Is every command the id of one of the component's surfaces? */
-bool mk_barriers_are_valid(const struct mk_group *g, const struct mk_signed_write *w);
+[[nodiscard]] bool mk_barriers_are_valid(const struct mk_group *g, const struct mk_signed_write *w);
 /** Counts a client's barriers against its share, and against that of all readers in *io_all_ns.
  * MK_EREFUSED: not valid; MK_EFULL: over the share.
  */

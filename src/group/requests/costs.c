@@ -3,6 +3,8 @@
 
 #include "state/sessions.h"
 
+#include <internal/checked.h>
+
 #define COSTS_UNKNOWN_NS (120 * MK_MS) /* of a rule that has never run here */
 #define COSTS_MARGIN_NS (12 * MK_MS)   /* of one that has not run lately */
 /* Earlier runs count half after so much work of their rule, and after so much time. */
@@ -39,7 +41,7 @@ static bool costs_next(struct costs_cursor *c)
     c->number = mk_read_varint(&c->in);
     if (c->is_write)
         (void)mk_read_varint(&c->in); /* its end */
-    command = mk_read_bytes(&c->in, mk_read_varint(&c->in));
+    command = mk_read_stated(&c->in, mk_read_varint(&c->in));
     c->rule = mk_read_varint(&(struct mk_reader){command.p, command.n}) % MK_COSTS_RULES;
     return !c->in.failed;
 }

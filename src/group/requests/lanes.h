@@ -27,7 +27,7 @@ void mk_query_run(struct mk_group *g, struct mk_query *q);
 /** Frees q without an answer. */
 void mk_query_drop(struct mk_group *g, struct mk_query *q);
 /** MK_ERETIRED if this deployment answers no more queries; else 0. */
-int mk_query_check_retired(const struct mk_group *g, struct mk_fault *reterr);
+[[nodiscard]] int mk_query_check_retired(const struct mk_group *g, struct mk_fault *reterr);
 /** Is it too early to run any query on the present state? */
 bool mk_query_must_wait(const struct mk_group *g);
 /** Appends the machine's answer, as pc(Outcome). */

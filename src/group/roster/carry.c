@@ -98,7 +98,7 @@ bool mk_carry_id_is_unused(const struct mk_group *old)
 
 static void carry_note_used(struct mk_group *old)
 {
-    mk_store_put(old->disk, NULL, FACT_CARRY_USED, MK_BYTES("\1", 1));
+    mk_store_set(old->disk, NULL, FACT_CARRY_USED, MK_BYTES("\1", 1));
 }
 
 void mk_carry_restored(struct mk_group *g)
@@ -111,7 +111,7 @@ static void carry_old_turn(struct mk_group *g)
 {
     if (g->restored.epoch != 0 && g->time.linked_once && !mk_state_retired(g->st) &&
         !mk_carry_id_is_unused(g))
-        mk_store_put(g->disk, NULL, FACT_CARRY_USED, MK_BYTES(NULL, 0));
+        mk_store_set(g->disk, NULL, FACT_CARRY_USED, MK_BYTES(NULL, 0));
     if (g->carry == NULL)
         return;
     mk_list_each_of (struct mk_carrying, next, &g->carry->successors, node) {
@@ -234,7 +234,7 @@ static void carry_begin_copy(struct mk_carrying *x)
         own.other_attestation = !mk_acl_keeps_attestation(&x->old->acl, &g->acl);
         mk_arena_done(&x->p.own_mem);
         mk_datum_copy(&x->p.own, &mk_carry_type, &own, &x->p.own_mem);
-        mk_store_put(g->disk, &x->p.lsn, FACT_CARRY_FROM, MK_ID_BYTES(&x->from));
+        mk_store_set(g->disk, &x->p.lsn, FACT_CARRY_FROM, MK_ID_BYTES(&x->from));
         x->p.trial = false;
         x->p.copy = mk_snap_copy_start(g, image, mk_carry_index(x->old->st), /* trial= */ false);
     } else {

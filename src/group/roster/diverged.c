@@ -33,6 +33,7 @@ void mk_diverged_open(struct mk_group *g)
 
     if (g->diverged.empty_state.n == 0)
         mk_state_snapshot(g->st, &g->diverged.empty_state);
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &v, FACT_SET_ASIDE) == 0)
         (void)mk_decode(&g->diverged.epoch, &mk_u64_type, v, NULL, NULL);
     if (g->found.known && mk_store_get(g->disk, &v, FACT_DIVERGED) == 0)
@@ -52,7 +53,7 @@ void mk_diverged_note(struct mk_group *g, const char *why)
         return;
     snprintf(g->diverged.why, sizeof g->diverged.why, "%s", why);
     if (g->diverged.epoch != mk_rosters_epoch(g))
-        mk_store_put(g->disk, NULL, FACT_DIVERGED, MK_BYTES(text.p, text.n));
+        mk_store_set(g->disk, NULL, FACT_DIVERGED, MK_BYTES(text.p, text.n));
     mk_group_wake(g);
 }
 

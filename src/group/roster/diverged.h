@@ -13,7 +13,7 @@ void mk_diverged_note(struct mk_group *g, const char *why);
 /** true: the member was opened again, and this turn is over. */
 bool mk_diverged_turn(struct mk_group *g);
 /** Copies the log of a halted member that is about to drop it at the switch to Simplex. */
-int mk_diverged_keep_copy(struct mk_group *g);
+[[nodiscard]] int mk_diverged_keep_copy(struct mk_group *g);
 /** This member has set a log aside, and is not on the newest roster. */
 bool mk_diverged_is_outside(const struct mk_group *g);
 

@@ -42,7 +42,7 @@ static void ended_keep(struct mk_group *g, const struct mk_roster_change *v, siz
     if (n > 0)
         mk_fact_put(g, FACT_CHANGES, &mk_roster_changes_type, &copy);
     else
-        mk_store_put(g->disk, NULL, FACT_CHANGES, MK_BYTES(NULL, 0));
+        mk_store_set(g->disk, NULL, FACT_CHANGES, MK_BYTES(NULL, 0));
 }
 
 void mk_ended_open(struct mk_group *g)

@@ -30,6 +30,7 @@
 #include "group/roster/roster.h"
 #include "state/ordering.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/wallet.h>
 #include <stdio.h>
 #include <string.h>
@@ -102,9 +103,16 @@ static uint64_t found_put_raft_id(struct mk_group *g)
     uint64_t lsn = 0;
 
     mk_buf_put_u64le(&b, g->found.raft_id);
-    mk_store_put(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
+    mk_store_set(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
     mk_buf_done(&b);
     return lsn;
+}
+
+/* Returns the lsn. The type of a Founding allows more operators than the store can take, and such a
+ * one fails the member. */
+static uint64_t found_put_founding(struct mk_group *g)
+{
+    return mk_fact_put(g, FACT_FOUNDING, &mk_founding_type, &g->found.founding);
 }
 
 static void found_draw_raft_id(struct mk_group *g)
@@ -217,8 +225,7 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
 
 static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
 {
-    struct mk_buf pc = {0};
-    uint64_t lsn = 0;
+    MK_AUTO_BUF(pc);
 
     mk_encode(&pc, &mk_founding_type, f);
     found_adopt(g, mk_buf_bytes(&pc));
@@ -226,10 +233,8 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
     mk_trusted_store(g);
-    mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_founding_stored;
-    mk_store_wait(g->store, &g->found.wait, lsn);
-    mk_buf_done(&pc);
+    mk_store_wait(g->store, &g->found.wait, found_put_founding(g));
 }
 
 bool mk_group_began_log(const struct mk_group *g)
@@ -438,8 +443,7 @@ static void found_join_stored(struct mk_store_wait *w, int status)
 /* Nothing is ours in this log: it comes from the others, from its beginning. */
 void mk_found_join(struct mk_group *g, const struct mk_founding *f)
 {
-    struct mk_buf pc = {0};
-    uint64_t lsn = 0;
+    MK_AUTO_BUF(pc);
 
     mk_encode(&pc, &mk_founding_type, f);
     found_adopt(g, mk_buf_bytes(&pc));
@@ -449,24 +453,21 @@ void mk_found_join(struct mk_group *g, const struct mk_founding *f)
     mk_rejoin_begin(g);
     mk_trusted_store(g);
     mk_rejoin_announce(g);
-    mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_join_stored;
-    mk_store_wait(g->store, &g->found.wait, lsn);
-    mk_buf_done(&pc);
+    mk_store_wait(g->store, &g->found.wait, found_put_founding(g));
     mk_group_changed(g);
 }
 
 void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t raft_id)
 {
-    struct mk_buf pc = {0};
+    MK_AUTO_BUF(pc);
 
     mk_encode(&pc, &mk_founding_type, f);
     found_adopt(g, mk_buf_bytes(&pc));
     g->found.raft_id = raft_id;
     (void)found_put_raft_id(g);
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
-    mk_store_put(g->disk, NULL, FACT_FOUNDING, mk_buf_bytes(&pc));
-    mk_buf_done(&pc);
+    (void)found_put_founding(g);
 }
 
 void mk_found_compare(struct mk_group *g)

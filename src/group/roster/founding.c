@@ -105,7 +105,7 @@ void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
             (g->found.is_new ? mk_trust_quorum(trust, r) : mk_trust_to_forge(trust, r)) ||
         mk_id_eq(&m->offer, &own))
         return;
-    mk_store_put(g->disk, NULL, FACT_SHOWN, MK_ID_BYTES(&m->offer));
+    mk_store_set(g->disk, NULL, FACT_SHOWN, MK_ID_BYTES(&m->offer));
     mk_diverged_note(g, "a member had shown it a false Founding");
 }
 

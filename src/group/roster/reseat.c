@@ -59,7 +59,7 @@ static void reseat_store_roster(struct mk_group *g, const struct mk_roster *r, u
     struct mk_buf pc = {0};
 
     mk_encode(&pc, &mk_roster_type, r);
-    mk_store_put(g->disk, ret_lsn, FACT_ROSTER, mk_buf_bytes(&pc));
+    mk_store_set(g->disk, ret_lsn, FACT_ROSTER, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
 }
 
@@ -70,7 +70,7 @@ static void reseat_store_peers(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++)
         if (g->members.v[i]->used)
             mk_buf_put(&b, g->members.v[i]->peer.b, sizeof g->members.v[i]->peer.b);
-    mk_store_put(g->disk, NULL, FACT_PEERS, mk_buf_bytes(&b));
+    mk_store_set(g->disk, NULL, FACT_PEERS, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
@@ -140,7 +140,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
 void mk_reseat_reset(struct mk_group *g, const struct mk_roster *r)
 {
     reseat_store_roster(g, r, NULL);
-    mk_store_put(g->disk, NULL, FACT_PEERS, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_PEERS, MK_BYTES(NULL, 0));
 }
 
 void mk_reseat_close(struct mk_group *g)

@@ -54,7 +54,7 @@ static void reserved_put(struct mk_store_group *part, const char *key, uint64_t 
 
     if (value != 0)
         mk_buf_put_u64le(&b, value);
-    mk_store_put(part, NULL, key, mk_buf_bytes(&b));
+    mk_store_set(part, NULL, key, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
@@ -71,7 +71,7 @@ void mk_reserved_date_store(struct mk_env *e, struct mk_store *s)
     struct mk_store_group *part = reserved_dated_part(s);
 
     if (mk_store_damage(part)[0] != '\0')
-        mk_store_remove(part, NULL);
+        (void)mk_store_remove(part, NULL); /* only a dead store refuses, and its owner is told */
     if (reserved_get(part, FACT_LOG_SINCE) == 0 && mk_wall_ms(e) >= RESERVED_EARLIEST_MS)
         reserved_put(part, FACT_LOG_SINCE, mk_wall_ms(e));
 }

@@ -98,7 +98,7 @@ void mk_switched_note_seat(struct mk_group *g)
         return;
     roster = mk_roster_id(mk_state_roster(g->st));
     if (!switched_is_seated_in(g, &roster))
-        mk_store_put(g->disk, NULL, FACT_SEATED, MK_ID_BYTES(&roster));
+        mk_store_set(g->disk, NULL, FACT_SEATED, MK_ID_BYTES(&roster));
 }
 
 bool mk_switched_had_seat(const struct mk_group *g)

@@ -235,18 +235,18 @@ enum mk_sx_rank { MK_SX_PLAIN, MK_SX_ANCHORED, MK_SX_ENDING };
 enum mk_sx_rank mk_sx_input_rank(struct mk_bytes input);
 unsigned mk_sx_input_weight(struct mk_bytes input);
 bool mk_sx_input_is_command(struct mk_bytes input);
-bool mk_sx_input_is_valid(struct mk_bytes input);
+[[nodiscard]] bool mk_sx_input_is_valid(struct mk_bytes input);
 void mk_sx_payload_put(struct mk_buf *out, struct mk_bytes input);
 /** Takes the first input off *io. false: there is no whole one. */
 bool mk_sx_payload_next(struct mk_bytes *io, struct mk_bytes *ret);
-bool mk_sx_payload_is_valid(struct mk_bytes payload);
+[[nodiscard]] bool mk_sx_payload_is_valid(struct mk_bytes payload);
 
 /* --- log.c ------------------------------------------------------------------------------------ */
 
 /** Lent until the log changes; NULL: it is not kept. */
 const struct mk_sx_entry *mk_sx_log_at(const struct mk_sx *x, uint64_t index);
 /** bytes are copied. false: it is no entry of this driver. */
-bool mk_sx_log_append(struct mk_sx *x, enum mk_sx_stored type, struct mk_bytes bytes);
+[[nodiscard]] bool mk_sx_log_append(struct mk_sx *x, enum mk_sx_stored type, struct mk_bytes bytes);
 /** Empties the log, which then continues the member's present state. */
 void mk_sx_log_reset(struct mk_sx *x);
 void mk_sx_log_drop_below(struct mk_sx *x, uint64_t first);

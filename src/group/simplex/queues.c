@@ -133,7 +133,7 @@ static bool queues_is_logged(const struct mk_sx *x, const struct mk_id *hash, ui
 
 static void queues_verify(const void *check)
 {
-    (void)mk_write_check_passes(check);
+    (void)mk_write_check_passes(check); /* the verdict is cached */
 }
 
 /* When the state applies the write, it then finds the verdict in crypto/verified.h. */

@@ -79,6 +79,7 @@ static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x, 
 
     (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
     lacked = mk_code_lacked_in(note.why);
+    /* Without a hash no module is awaited. */
     if (lacked != NULL)
         (void)mk_id_unhex(&note.lacked,
                           (struct mk_str){lacked, strnlen(lacked, 2 * sizeof note.lacked.b)});
@@ -108,8 +109,8 @@ void mk_doubts_open(struct mk_group *g)
 
 void mk_doubts_erase(struct mk_group *g)
 {
-    mk_store_put(g->disk, NULL, FACT_DOUBTS, MK_BYTES(NULL, 0));
-    mk_store_put(g->disk, NULL, FACT_ORDER_SKIPS, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_DOUBTS, MK_BYTES(NULL, 0));
+    mk_store_set(g->disk, NULL, FACT_ORDER_SKIPS, MK_BYTES(NULL, 0));
     mk_completed_erase(g);
 }
 

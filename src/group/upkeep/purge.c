@@ -33,6 +33,7 @@ static bool purge_is_pending(const struct mk_group *g)
 
     if (purge_erased_at(g) == 0)
         return false;
+    /* A malformed fact counts as a missing one. */
     if (mk_store_get(g->disk, &fact, FACT_PURGED) == 0)
         (void)mk_decode(&purged, &mk_u64_type, fact, NULL, NULL);
     return purged != purge_erased_at(g);

@@ -228,6 +228,7 @@ static const char *addresses_read_later(const struct mk_bond *b, struct mk_buf *
         id = mk_hash_many(
             (struct mk_bytes[]){MK_ID_BYTES(&id), mk_str_bytes(b->reference.addresses[i])}, 2);
     path = mk_arena_printf(a, "%s/addresses/later-%s", state, MK_HEX(&id));
+    /* The file may be missing. */
     (void)mk_files_read(b->network->env, ret, path, 0, sizeof b->members, NULL);
     return path;
 }
@@ -242,6 +243,7 @@ void mk_addresses_store_later(const struct mk_bond *b)
     if (mk_bond_linked(b) == 0 || mk_id_eq(&b->component.deployment, &b->reference.deployment))
         return;
     path = addresses_read_later(b, &stored, &a);
+    /* A reader works without this memory. */
     if (path != NULL && !mk_bytes_eq(members, mk_buf_bytes(&stored)))
         (void)mk_files_write(b->network->env, path, 0, members, NULL);
     mk_buf_done(&stored);

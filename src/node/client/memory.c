@@ -62,12 +62,14 @@ void mk_bond_remember(struct mk_bond *b, bool now)
         return;
     if (mk_mkdir(e, "readers") != 0)
         return; /* no directory: nothing to remember in */
+    /* The folder may be new. A reader works without this memory, as one without a directory does.
+     */
     if (b->stored_ns == 0)
-        mk_dir_sync(e, ""); /* the folder may be new */
+        (void)mk_dir_sync(e, "");
     b->stored_ns = mk_now(e);
     memory_path_of(path, "readers", &b->component.deployment);
     mk_reader_memory_encode(b->memory, &out);
-    mk_file_store(e, path, mk_buf_bytes(&out));
+    (void)mk_file_store(e, path, mk_buf_bytes(&out)); /* the next change tries again */
     mk_buf_done(&out);
 }
 
@@ -109,8 +111,9 @@ static void memory_store(struct mk_env *e, const char *dir, const struct mk_id *
     char path[96];
 
     memory_path_of(path, dir, id);
+    /* A reader works without this memory, as one without a directory does. */
     if (mk_mkdir(e, dir) == 0 && mk_dir_sync(e, "") == 0)
-        mk_file_store(e, path, mk_buf_bytes(taken));
+        (void)mk_file_store(e, path, mk_buf_bytes(taken));
     mk_buf_done(taken);
 }
 

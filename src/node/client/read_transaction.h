@@ -11,8 +11,8 @@
 
 /** Where that surface is read in t. MK_EINVALID: it is a stream; MK_EREFUSED: t has no such
  * surface; MK_ESTALE: the bond has closed or moved. */
-int mk_read_locate(const struct mk_read_transaction *t, struct mk_bond **ret_bond,
-                   struct mk_held_ref *ret, const struct mk_surface_spec *spec,
-                   struct mk_fault *reterr);
+[[nodiscard]] int mk_read_locate(const struct mk_read_transaction *t, struct mk_bond **ret_bond,
+                                 struct mk_held_ref *ret, const struct mk_surface_spec *spec,
+                                 struct mk_fault *reterr);
 
 #endif

@@ -142,6 +142,7 @@ static void rosters_read_stage(struct mk_env *e, struct rosters_stage *io, struc
             io->change = change;
         io->last = change.roster;
     }
+    /* The file may be missing. */
     (void)mk_files_read(e, &pc, rosters_successor_path(io->folder, a), 0, CHANGE_MAX, NULL);
     io->carried = mk_decode_in(a, &mk_carried_type, mk_arena_keep_bytes(a, &pc));
     if (io->carried != NULL && mk_carried_follows(io->carried, &io->last, &io->trust, NULL) != 0)
@@ -203,6 +204,7 @@ void mk_bond_store_successor(struct mk_bond *b, const struct mk_carried *c)
     struct rosters_stage s = {folder, b->component.roster, .trust = b->component.trust};
 
     rosters_read_stage(b->network->env, &s, &a);
+    /* A reader works without this memory. */
     if (folder != NULL && (s.carried == NULL || !mk_id_eq(&s.carried->carry.founding.deployment,
                                                           &c->carry.founding.deployment)))
         (void)mk_files_write(b->network->env, rosters_successor_path(folder, &a), 0,
@@ -275,6 +277,7 @@ static bool rosters_store(struct mk_bond *b, const char *folder, uint64_t epoch,
         if (mk_id_eq(&x, &y) || b->hosts.n == 0)
             return mk_id_eq(&x, &y);
     }
+    /* A reader works without this memory. */
     (void)mk_files_write(b->network->env, rosters_index_path(b->network->env, ended, a), 0,
                          MK_BYTES(folder + strlen(folder) - CHAIN_DIGITS, CHAIN_DIGITS), NULL);
     return mk_files_write(b->network->env, path, 0, mk_encode_in(a, &mk_roster_change_type, ours),

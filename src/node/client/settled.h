@@ -7,6 +7,7 @@
 /** Would mk_bond_wait() return now? Ask again after each turn. */
 bool mk_bond_is_settled(struct mk_bond *b);
 /** What it returns then, or after timeout_ms. */
-int mk_bond_check_ready(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr);
+[[nodiscard]] int mk_bond_check_ready(struct mk_bond *b, uint32_t timeout_ms,
+                                      struct mk_fault *reterr);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "node/node.h"
 
+#include <internal/assert.h>
 #include <mosaik/feed.h>
 
 #include <inttypes.h>
@@ -54,7 +55,8 @@ static void countdown_item_cb(struct mk_feed *f, uint64_t index, struct mk_bytes
     if (c->finished || mk_read_varint(&seq) < c->tick)
         return;
     c->finished = true;
-    mk_file_store(e, countdown_path(c, path), item); /* or the next start asks again */
+    /* If this fails, the next start asks again. */
+    (void)mk_file_store(e, countdown_path(c, path), item);
     mk_group_tick_reached(c->host->group);
     mk_node_log(c->host->of, c->host, "state", /* warning= */ false,
                 "tick %" PRIu64 " has come, so the retirement is in effect", c->tick);
@@ -107,7 +109,7 @@ static void countdown_begin(struct mk_countdown *c, const struct mk_at_tick *at)
         countdown_warn(c, "set `coalition` in the node file to the file that ships it");
     } else {
         c->ticks = (struct mk_surface_spec){.kind = MK_SURFACE_STREAM, .name = "ticks"};
-        mk_type_of_layout(NULL, &c->ticks.value, MK_STR(TICK_LAYOUT), &c->arena, NULL);
+        MK_MUST(mk_type_of_layout(NULL, &c->ticks.value, MK_STR(TICK_LAYOUT), &c->arena, NULL));
         mk_timer_start(e, &c->timer, 0);
     }
     mk_buf_done(&stored);

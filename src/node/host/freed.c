@@ -301,10 +301,10 @@ static void freed_close(struct mk_host *old, const struct mk_freeing_facts *f,
     mk_node_log(n, old, "freed", /* warning= */ false, "%s", why);
     mk_history_serve_freed(n);
     mk_host_close(old);
-    mk_store_put(disk, NULL, FACT_FREED, MK_ID_BYTES(&stable_id));
-    mk_store_put(disk, NULL, MK_FACT_FIRST_ROSTER, first);
-    mk_store_put(disk, NULL, MK_FACT_TOMBSTONE, tombstone);
-    mk_store_put(disk, NULL, MK_FACT_SESSIONS, sessions);
+    mk_store_set(disk, NULL, FACT_FREED, MK_ID_BYTES(&stable_id));
+    mk_store_set(disk, NULL, MK_FACT_FIRST_ROSTER, first);
+    mk_store_set(disk, NULL, MK_FACT_TOMBSTONE, tombstone);
+    mk_store_set(disk, NULL, MK_FACT_SESSIONS, sessions);
     mk_store_forget(disk);
     mk_node_offer(n);
     mk_env_return_memory(n->env);
@@ -332,7 +332,7 @@ static void freed_delete_log(struct mk_node *n, const struct mk_freeing_facts *f
     }
     if (mk_store_remove(disk, NULL) == 0) {
         for (size_t i = 0; i < MK_COUNT(keys); i++)
-            mk_store_put(disk, NULL, keys[i], facts[i]);
+            mk_store_set(disk, NULL, keys[i], facts[i]);
     }
     mk_store_wait_cancel(&n->purge);
     n->purge.cb = freed_purged;

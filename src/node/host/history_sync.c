@@ -29,7 +29,7 @@ static void sync_take_first(const struct mk_host *h, struct mk_bytes pc, struct 
     const struct mk_id id = r != NULL ? mk_roster_id(r) : MK_ZERO_ID;
 
     if (step != NULL && r != NULL && mk_id_eq(&id, &step->changes.v[0].roster.previous))
-        mk_store_put(mk_store_group(h->of->store, &step->from), NULL, MK_FACT_FIRST_ROSTER, pc);
+        mk_store_set(mk_store_group(h->of->store, &step->from), NULL, MK_FACT_FIRST_ROSTER, pc);
 }
 
 static void sync_on_answer(struct mk_history_download *d, int status, struct mk_bytes answer)

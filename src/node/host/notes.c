@@ -261,7 +261,7 @@ static void note_written(struct mk_write_sync *w, int status)
     /* After a failed sync the system's cache may show the next process a record that no sync will
      * ever make durable. It is spoilt, as far as the disk still lets us. */
     if (status != 0)
-        mk_file_write(f->file, MK_ZERO_ID.b, HASH_BYTES, f->spare * PLACE_BYTES);
+        (void)mk_file_write(f->file, MK_ZERO_ID.b, HASH_BYTES, f->spare * PLACE_BYTES);
     mk_file_close(f->file);
     f->file = NULL;
     if (f->of == NULL) {

@@ -24,7 +24,7 @@ static void tombstones_put(struct mk_node *n, const struct mk_tombstone *t)
 
     mk_encode(&pc, &mk_tombstone_type, t);
     if (pc.n <= MK_STORE_VALUE_MAX)
-        mk_store_put(mk_store_group(n->store, &t->first.deployment), NULL, MK_FACT_TOMBSTONE,
+        mk_store_set(mk_store_group(n->store, &t->first.deployment), NULL, MK_FACT_TOMBSTONE,
                      mk_buf_bytes(&pc));
     mk_buf_done(&pc);
 }

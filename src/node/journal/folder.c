@@ -40,6 +40,7 @@ static struct mk_journal_lineage folder_find_lineage(struct mk_journal_reader *r
     struct mk_journal_lineage best = {anchor->roster.deployment};
     struct mk_buf names = {0}, file = {0};
 
+    /* A malformed ancestry counts as none. */
     if (anchor->ancestry.n > 0)
         (void)mk_decode(&best.ancestors, &mk_lineage_ancestors_type, anchor->ancestry, &r->arena,
                         NULL);

@@ -27,8 +27,8 @@ size_t mk_lineage_find(const struct mk_journal_lineage *l, const struct mk_id *d
 /** Verifies it from the anchor in both directions. Earlier deployments are left out for an anchor
  * that pins its content or relies on quotes. Lent from l and the arena. MK_EREFUSED,
  * MK_ESIGNATURE. */
-int mk_lineage_verify(struct mk_committees *ret, const struct mk_journal_lineage *l,
-                      const struct mk_reference *anchor, struct mk_arena *arena,
-                      struct mk_fault *reterr);
+[[nodiscard]] int mk_lineage_verify(struct mk_committees *ret, const struct mk_journal_lineage *l,
+                                    const struct mk_reference *anchor, struct mk_arena *arena,
+                                    struct mk_fault *reterr);
 
 #endif

@@ -25,23 +25,25 @@ MK_STRUCT_DECLARE(mk_ancestors, MK_ANCESTORS_TABLE)
 
 /** Decodes pc(Ancestry), and verifies that it leads to that first roster. Lent from pc and arena.
  * MK_EMALFORMED, MK_ESIGNATURE. */
-int mk_ancestry_read(struct mk_ancestors *ret, struct mk_bytes pc, const struct mk_roster *roster,
-                     const struct mk_trust *trust, struct mk_arena *arena, struct mk_fault *reterr);
+[[nodiscard]] int mk_ancestry_read(struct mk_ancestors *ret, struct mk_bytes pc,
+                                   const struct mk_roster *roster, const struct mk_trust *trust,
+                                   struct mk_arena *arena, struct mk_fault *reterr);
 /** The first roster of the ith step's deployment, and its trust. Only mk_ancestry_read() verifies
  * them. */
 struct mk_roster mk_ancestry_first_of(const struct mk_ancestors *a, size_t i,
                                       struct mk_trust *ret_trust);
 /** May the holder of that anchor go on to the successor that c founds? MK_EREFUSED. */
-int mk_ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
-                                struct mk_fault *reterr);
+[[nodiscard]] int mk_ancestry_check_successor(const struct mk_reference *anchor,
+                                              const struct mk_carry *c, struct mk_fault *reterr);
 /** Moves an anchor to the deployment of p's certificate, if a chain links the two. Lent from both
  * and arena. MK_ENOTFOUND, and reterr is unchanged: none does. MK_EREFUSED, MK_ESIGNATURE. */
 int mk_ancestry_move_anchor(struct mk_reference *io, const struct mk_proof *p,
                             struct mk_arena *arena, struct mk_fault *reterr);
 /** `change` is the first that came after the epoch of p's head, in its deployment or a successor.
  * MK_ESIGNATURE: the head is later, so former members have signed it. */
-int mk_ancestry_check_before(const struct mk_proof *p, const struct mk_roster_change *change,
-                             struct mk_fault *reterr);
+[[nodiscard]] int mk_ancestry_check_before(const struct mk_proof *p,
+                                           const struct mk_roster_change *change,
+                                           struct mk_fault *reterr);
 /** Must a reader with this reference stop where the attestation requirements change? */
 bool mk_reference_relies_on_quotes(const struct mk_reference *r);
 

@@ -84,7 +84,7 @@ bool mk_archive_disk_head(const struct mk_archive *a, struct mk_head *ret)
     if (!a->disk.enabled ||
         mk_file_open(a->bond->network->env, &f, disk_path_of(a, "").text, MK_OPEN_READ) != 0)
         return false;
-    (void)mk_file_read(f, front, sizeof front, 0, &in.n);
+    (void)mk_file_read(f, front, sizeof front, 0, &in.n); /* a short read fails the reader below */
     mk_file_close(f);
     (void)mk_read_bytes(&in, strlen(DISK_MAGIC) + sizeof ret->deployment);
     (void)mk_read_varint(&in);

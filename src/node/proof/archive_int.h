@@ -150,7 +150,7 @@ void mk_archive_disk_restore_items(struct mk_archive *a, uint64_t from);
 /** The archive has changed, so it is to be stored before long. */
 void mk_archive_disk_schedule(struct mk_archive *a);
 /** Fills an archive that follows nothing from the file. False: there is none, or it is invalid. */
-bool mk_archive_disk_load(struct mk_archive *a);
+[[nodiscard]] bool mk_archive_disk_load(struct mk_archive *a);
 void mk_archive_disk_drop(struct mk_archive *a);
 
 #endif

@@ -79,13 +79,13 @@ json_t *mk_proposals_json(struct mk_proposals *p);
 void mk_proposal_disk_load(struct mk_proposals *p,
                            void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s,
                                       enum mk_proposal_state state));
-int mk_proposal_disk_store(struct mk_env *e, const struct mk_id *hash,
-                           const struct mk_stored_proposal *s);
+[[nodiscard]] int mk_proposal_disk_store(struct mk_env *e, const struct mk_id *hash,
+                                         const struct mk_stored_proposal *s);
 /** Call it before a proposal is first stored with an outcome. */
-int mk_proposal_disk_store_state(struct mk_env *e, const struct mk_id *hash,
-                                 enum mk_proposal_state state);
-int mk_proposal_disk_store_content(struct mk_env *e, const struct mk_id *hash,
-                                   struct mk_bytes content);
+[[nodiscard]] int mk_proposal_disk_store_state(struct mk_env *e, const struct mk_id *hash,
+                                               enum mk_proposal_state state);
+[[nodiscard]] int mk_proposal_disk_store_content(struct mk_env *e, const struct mk_id *hash,
+                                                 struct mk_bytes content);
 bool mk_proposal_disk_has_content(struct mk_env *e, const struct mk_id *hash,
                                   const struct mk_proposal_content *c);
 /** Removes the content that `old` names and `next` does not; if next is NULL, all its files. */
@@ -114,8 +114,9 @@ void mk_proposals_spread(struct mk_proposals *p, const struct mk_id *hash);
 
 struct mk_hosted;
 /** MK_ENOMAJORITY unless this node's owner and a quorum of that committee agree to r. */
-int mk_seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
-                             const struct mk_proposal_record *r, struct mk_fault *reterr);
+[[nodiscard]] int mk_seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
+                                           const struct mk_proposal_record *r,
+                                           struct mk_fault *reterr);
 
 /* --- survey.c --------------------------------------------------------------------------------- */
 

@@ -78,8 +78,8 @@ void mk_proposal_caller_message(struct mk_buf *out, const struct mk_peer *link,
                                 const struct mk_peer *server);
 /** Decodes an answer, and verifies its record. A refusal becomes its error, and an OlderView a
  * View. Lent from in and a. */
-int mk_proposal_answer_read(struct mk_proposal_answer *ret, struct mk_bytes in, struct mk_arena *a,
-                            struct mk_fault *reterr);
+[[nodiscard]] int mk_proposal_answer_read(struct mk_proposal_answer *ret, struct mk_bytes in,
+                                          struct mk_arena *a, struct mk_fault *reterr);
 /** Turns a View into an OlderView, and leaves any other answer as it is. */
 void mk_proposal_answer_for_older(struct mk_proposal_answer *io);
 /** The chunk of content that begins at offset; empty past the end. */

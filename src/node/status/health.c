@@ -483,6 +483,7 @@ static struct health_member health_read(struct mk_health_member *ret, struct mk_
     const struct mk_component_status *c = mk_peer_component(node, deployment);
     struct health_member m = {address, .node = node, .c = c != NULL ? c : &mk_no_component};
 
+    /* An address without a peer leaves it zero. */
     (void)mk_peer_unhex(&m.peer, (struct mk_str){address.p, 64});
     ret->peer = m.peer;
     ret->component = c != NULL ? (int)(c - node->components) : -1;

@@ -57,20 +57,6 @@ static uint64_t peer_number(const json_t *o, const char *key)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-/* For a number that may exceed JSON's integers. */
-static bool peer_decimal(uint64_t *ret, const char *text)
-{
-    uint64_t n = 0;
-
-    for (const char *c = text; *c != '\0'; c++) {
-        if (*c < '0' || *c > '9' || n > (UINT64_MAX - (uint64_t)(*c - '0')) / 10)
-            return false;
-        n = 10 * n + (uint64_t)(*c - '0');
-    }
-    *ret = n;
-    return text[0] != '\0';
-}
-
 static struct mk_opt_id peer_id_of(const json_t *value)
 {
     struct mk_id id;
@@ -285,7 +271,7 @@ static void peer_read_log(struct mk_component_status *io)
     io->cannot_certify = json_is_false(json_object_get(c, "certifies"));
     io->has_log = peer_flag(c, "has_log");
     io->lacks_log = json_is_false(json_object_get(c, "has_log"));
-    io->has_disk_id = peer_decimal(&io->disk_id, peer_text(c, "raft_id"));
+    io->has_disk_id = mk_str_u64(&io->disk_id, mk_str_of(peer_text(c, "raft_id")), UINT64_MAX) == 0;
     peer_read_remains(io);
     for (size_t i = 0; i < json_array_size(revisions); i++) {
         const json_t *r = json_array_get(revisions, i);

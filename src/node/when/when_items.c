@@ -9,6 +9,8 @@
 #include "node/feed.h"
 #include "streams/consumer.h"
 
+#include <internal/checked.h>
+
 struct items {
     struct mk_when_leaf leaf;
     const char *what;
@@ -34,7 +36,7 @@ static struct items *items_new(struct mk_env *env, struct mk_signal *signal, voi
                                const struct mk_when_ops *ops, const struct mk_when_window *o,
                                void (*cb)(struct mk_watch *w, const struct mk_bytes *item))
 {
-    struct items *x = mk_alloc(sizeof *x + o->count * sizeof x->times[0]);
+    struct items *x = mk_alloc(mk_size_for(sizeof *x, o->count, sizeof x->times[0]));
 
     x->filter = o->filter;
     x->arg = o->arg;

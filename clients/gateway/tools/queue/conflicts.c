@@ -117,7 +117,7 @@ void door_queue_mark_dependants(struct door *d, const json_t *entry)
             if (web_has(json_object_get(other, "arguments"), "text"))
                 return;
             json_object_set_new(other, "lacks_text", json_true());
-            door_queue_store(d, other, NULL);
+            door_queue_update(d, other);
         }
         follows |= other == entry;
     }

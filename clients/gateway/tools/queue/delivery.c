@@ -41,6 +41,15 @@ bool door_queue_store(struct door *d, json_t *entry, struct mk_fault *reterr)
     return door_queue_save(d->loop, d->home.path, &d->key, entry, reterr) == 0;
 }
 
+void door_queue_update(struct door *d, json_t *entry)
+{
+    struct mk_fault fault;
+
+    if (!door_queue_store(d, entry, &fault))
+        door_log(d, "the queued change %s is not stored: %s", web_get_text(entry, "change"),
+                 fault.text);
+}
+
 static void delivery_end_attempt(struct door_queue *q)
 {
     door_cancel(&q->request);
@@ -150,7 +159,7 @@ static void delivery_close(struct door *d, json_t *entry, const char *state)
     web_set_number(entry, "closed_ms", mk_wall_ms(d->loop));
     if (strcmp(state, "noted") == 0)
         json_object_del(entry, "arguments");
-    door_queue_store(d, entry, NULL);
+    door_queue_update(d, entry);
     door_log(d, "the queued change %s is %s: %s", web_get_text(entry, "change"), state,
              web_get_text(json_object_get(entry, "error"), "what"));
     door_queue_interrupt(d, entry);
@@ -174,7 +183,7 @@ static void delivery_follow_id(struct door *d, const json_t *post, json_t *id)
         if (later == post || !door_queue_is_open(later))
             continue;
         door_queue_rename(later, post, id);
-        door_queue_store(d, later, NULL);
+        door_queue_update(d, later);
     }
 }
 

@@ -66,12 +66,14 @@ void door_queue_set_base(const struct door *d, json_t *io_entry, uint64_t seen);
 /** If an entry that will not be applied has a new text, marks those that check items of it. */
 void door_queue_mark_dependants(struct door *d, const json_t *entry);
 /** Fails an attempt whose edit conflicts, and else sets its `if_version`. */
-bool door_queue_check_edit(struct door_board *v);
+[[nodiscard]] bool door_queue_check_edit(struct door_board *v);
 
 /** Makes the next attempt soon, because somebody waits for it. */
 void door_queue_hurry(struct door *d);
-/** Stores an entry that has changed. False: reterr, which may be NULL, says why not. */
-bool door_queue_store(struct door *d, json_t *entry, struct mk_fault *reterr);
+/** Stores an entry that has changed. False: reterr says why not. */
+[[nodiscard]] bool door_queue_store(struct door *d, json_t *entry, struct mk_fault *reterr);
+/** The same where no call could report a failure, which is then logged. */
+void door_queue_update(struct door *d, json_t *entry);
 /** Cancels the entry's attempt, which has a copy of its arguments. Another follows. */
 void door_queue_interrupt(struct door *d, const json_t *entry);
 /** Deletes an entry, and cancels its attempt. False: its file is still there. */
@@ -80,7 +82,7 @@ bool door_queue_forget(struct door *d, json_t *entry);
 void door_queue_give_up(struct door *d, json_t *entry, json_t *error);
 
 /** The two hooks for a call that delivers an entry. */
-bool door_queue_check_attempt(struct door_call *c);
+[[nodiscard]] bool door_queue_check_attempt(struct door_call *c);
 void door_queue_classify_result(struct door_call *c);
 /** Gives up the open entries that were queued under another membership or coalition. */
 void door_queue_check_membership(struct door *d);

@@ -55,7 +55,7 @@ void door_queue_news_delivered(struct door *d, const json_t *rows)
             continue;
         json_object_set_new(entry, "told", json_true());
         if (!web_has(entry, "damaged"))
-            door_queue_store(d, entry, NULL);
+            door_queue_update(d, entry);
     }
 }
 

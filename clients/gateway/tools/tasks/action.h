@@ -26,8 +26,8 @@ bool door_tasks_find_record(struct door_board *v, const struct board_record **re
 /** For a resumed act that has left no trace: looks for it in the timeline where that is needed, and
  * else makes the step's error final. *ret is NULL unless the act has happened. `traces_tell`: it
  * would have left a trace that door_tasks_traced() finds. */
-bool door_tasks_check_resumed(struct door_board *v, const struct board_record **ret,
-                              bool traces_tell);
+[[nodiscard]] bool door_tasks_check_resumed(struct door_board *v, const struct board_record **ret,
+                                            bool traces_tell);
 /** The board's answer, once the act's command has been taken and its traces are here. */
 bool door_tasks_answered(const struct door_board *v, struct board_entry *ret);
 /** false where the command is out: it then fails the call, or its trace is still to come. */
@@ -68,7 +68,7 @@ bool door_tasks_card_is_current(const struct door_board *v, const struct board_c
 /** Do `add_tags` or `remove_tags` name a tag? */
 bool door_tasks_merges_tags(const json_t *arguments);
 /** Checks those two arguments without a view. */
-bool door_tasks_check_tag_changes(struct door_call *c);
+[[nodiscard]] bool door_tasks_check_tag_changes(struct door_call *c);
 /** Applies them to the card's tags, and guards the update by the task's version. */
 bool door_tasks_merge_tags(const struct door_board *v, struct board_update *io,
                            const struct board_card *card);

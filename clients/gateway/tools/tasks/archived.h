@@ -43,8 +43,8 @@ int door_archived_locate_imported(const struct door_board *v, struct mk_buf *io_
 int door_archived_segment(const struct door_board *v, struct board_segment *ret, uint32_t number);
 int door_archived_key_changes(const struct door_board *v, struct board_key_changes *ret);
 /** Fetches and verifies a record. If no host has it, the call fails. */
-int door_archived_load(const struct door_board *v, const struct door_archived **ret,
-                       const struct board_place *place);
+[[nodiscard]] int door_archived_load(const struct door_board *v, const struct door_archived **ret,
+                                     const struct board_place *place);
 /** Of a task that this view has loaded; else NULL. */
 const struct door_archived *door_archived_loaded(const struct door_board *v,
                                                  const struct mk_id *id);
@@ -108,8 +108,8 @@ struct door_scanned {
     struct board_key_changes key_changes;
 };
 /** Lent from it and from a. False: it is malformed. */
-bool door_scanned_decode(struct board_archived *ret, const struct door_scanned *x,
-                         struct mk_arena *a);
+[[nodiscard]] bool door_scanned_decode(struct board_archived *ret, const struct door_scanned *x,
+                                       struct mk_arena *a);
 
 struct door_scanner {
     bool (*visit)(void *arg, const struct door_scanned *x); /* false ends the pass */

@@ -19,8 +19,8 @@ bool door_task_is_kept(const struct door_board *v, const struct board_card *card
 /** The number of tasks that wait directly for this one. */
 size_t door_task_count_blocked(const struct door_board *v, const struct board_card *card);
 /** Applies the arguments `question`, `answer` and `keep` to an update that has its note. */
-bool door_aside_read(const struct door_board *v, struct board_update *io,
-                     const struct board_card *card);
+[[nodiscard]] bool door_aside_read(const struct door_board *v, struct board_update *io,
+                                   const struct board_card *card);
 /** Adds the tag that names the worker in `assignee` or `hand_to`. Call it once the tags are final.
  */
 bool door_aside_name_assignee(const struct door_board *v, struct board_tags *io);

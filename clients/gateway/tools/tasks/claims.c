@@ -179,8 +179,9 @@ static struct mk_str claims_branch_line(struct door_call *c, const char *head)
     struct mk_buf text = {0};
     struct mk_str branch;
 
+    /* An unreadable file names no branch. */
     if (head[0] != '\0')
-        mk_files_read(c->door->loop, &text, head, 0, CLAIMS_HEAD_MAX, NULL);
+        (void)mk_files_read(c->door->loop, &text, head, 0, CLAIMS_HEAD_MAX, NULL);
     branch = mk_str_trim(mk_arena_keep(&c->arena, &text));
     /* messages: data, git's HEAD file */
     if (!mk_str_skip(&branch, "ref: refs/heads/") || mk_str_starts(branch, "."))

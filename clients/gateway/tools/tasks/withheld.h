@@ -25,15 +25,15 @@ bool door_withheld_is_known(const struct door_board *v, const struct board_card 
 /** Warns if the call has set a tag with a malformed date. Released programs may set any tag. */
 void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags);
 /** Checks the argument `postpone` without a view, by this machine's clock. */
-bool door_withheld_check_postpone(struct door_call *c);
+[[nodiscard]] bool door_withheld_check_postpone(struct door_call *c);
 /** If the call's `tags` end a postponement without its `postpone` saying so: when that would have
  * ended, or UINT64_MAX. Otherwise 0. */
 uint64_t door_withheld_ended_by_tags(const struct door_call *c, const struct board_card *card);
 /** Adds a warning to a successful result, unless that value is 0. */
 void door_withheld_warn_of_resuming(struct door_call *c, uint64_t until_ms);
 /** Applies the argument `postpone` to an update that has all other arguments. */
-bool door_withheld_read_postpone(const struct door_board *v, struct board_update *io,
-                                 const struct board_card *card);
+[[nodiscard]] bool door_withheld_read_postpone(const struct door_board *v, struct board_update *io,
+                                               const struct board_card *card);
 
 /** What one step has found out about the tasks that were resumed after a trace. Set the first two
  * fields, and leave the rest zero. */
