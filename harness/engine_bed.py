@@ -1,4 +1,4 @@
-"""Four hosts of one WebAssembly module, each with its own engine and program. They share one cache of machine code."""
+"""Four hosts of one WebAssembly module, each with its own engine. They share one cache of machine code."""
 import json
 import os
 import shutil
@@ -10,7 +10,7 @@ from program import PROGRAM, run
 from tap import PATIENCE, free_port, note, until
 
 HOSTS = 'north', 'south', 'east', 'west'
-WAIT = '--timeout', 4 * PATIENCE  # a host may have to compile an interpreter
+WAIT = '--timeout', 4 * PATIENCE  # a host may have to compile the module
 
 
 class Committee:
@@ -28,8 +28,6 @@ class Committee:
             (home / 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\n'
                                             'components = [{ file = "test.toml" }]\n')
             shutil.copy(module, home)
-            if shown.get('interpreter'):
-                shutil.copytree(module.parent / 'code', home / 'code')
         for host in HOSTS:
             (self.folder / host / 'test.toml').write_text(
                 f'schema_version = 1\nkind = "organism"\nname = "test"\nacl = []\ntrust = "majority"\ncommittee = {json.dumps(contacts)}\n'
@@ -53,10 +51,10 @@ class Committee:
     def call(self, command: str) -> Any:
         return self.ask('call', self.file, command, *WAIT)['answer']
 
-    def start(self, host: str, engine: str, *options: str, program: str = PROGRAM) -> None:
+    def start(self, host: str, engine: str, *options: str) -> None:
         env = {**os.environ, 'COALITION_WASMTIME': engine, 'COALITION_CODE_CACHE': str(self.cache)}
         with open(self.folder / f'{host}.log', 'a', encoding='utf-8') as log:
-            self.nodes[host] = subprocess.Popen([program, 'node', host, *options], cwd=self.folder, env=env,
+            self.nodes[host] = subprocess.Popen([PROGRAM, 'node', host, *options], cwd=self.folder, env=env,
                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, host: str) -> None:

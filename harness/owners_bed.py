@@ -31,15 +31,14 @@ class Owners:
             f'committee = {json.dumps(contacts)}\nsurface = [{{ kind = "map", name = "notes", layout = "str>str" }}]\n{lines}')
         return self.folder / name
 
-    def start(self, hosts: str, *options: str, program: str = PROGRAM, deployment: str = '') -> None:
+    def start(self, hosts: str, *options: str) -> None:
         for host in hosts:
             config = self.folder / host / 'node.toml'
             config.parent.mkdir(exist_ok=True)
-            record = deployment and f', deployment = "../{deployment}"'
             config.write_text(f'key = "../{host}.key"\nlisten = "{self.listen[host]}"\ndir = "state"\n'
-                              f'components = [{{ file = "../notes.toml"{record} }}]\n')
+                              'components = [{ file = "../notes.toml" }]\n')
             with open(self.folder / f'{host}.log', 'a', encoding='utf-8') as log:
-                self.running[host] = subprocess.Popen([program, 'node', '--join', *options, config],
+                self.running[host] = subprocess.Popen([PROGRAM, 'node', '--join', *options, config],
                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, hosts: str) -> None:

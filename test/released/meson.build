@@ -4,12 +4,16 @@ if python_loads_library
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi, protocol: 'tap', suite: 'program', timeout: 600)
 endif
 if sanitizer == 'none' # they compile and load the libraries without sanitizers
-  foreach name : ['22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0']
+  foreach name : ['22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0', 'awkward']
     test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, clock_shift, meson.project_build_root()],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: name in ['22289b03', '12b695db'] ? installed_targets : mosaik_ffi,
          protocol: 'tap', suite: ['program', 'checks'], timeout: 1800, priority: 2)
   endforeach
+  test('released_upgrade_society', python, args: [apart, files('test_upgrade_society.py'), coalition_exe, clock_shift],
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
 endif
+test('released_upgrade_simplex', python, args: [apart, files('test_upgrade_simplex.py'), coalition_exe, fault_disk],
+     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 
 # Rolling upgrades. They build the last release from git, which takes minutes.
 foreach name, more : {'upgrade': [], 'upgrade_far': [wire], 'upgrade_hosts': []}
