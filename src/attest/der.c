@@ -2,6 +2,7 @@
 #include "attest/der.h"
 
 #include "attest/dates.h"
+#include "crypto/openssl_names.h"
 
 #include <openssl/err.h>
 
@@ -29,9 +30,9 @@ void *mk_der_decode(const ASN1_ITEM *type, struct mk_bytes der)
 
 struct mk_bytes mk_der_bytes(const ASN1_STRING *s)
 {
-    int n = ASN1_STRING_length(s);
+    const size_t n = ASN1_STRING_get_length(s);
 
-    return n > 0 ? MK_BYTES(ASN1_STRING_get0_data(s), (size_t)n) : MK_BYTES("", 0);
+    return n > 0 ? MK_BYTES(ASN1_STRING_get0_data(s), n) : MK_BYTES("", 0);
 }
 
 bool mk_der_is_sequence(const ASN1_STRING *s)

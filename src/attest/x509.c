@@ -23,7 +23,9 @@ static bool x509_is_ecdsa_sha256(const struct asn1_algorithm *a)
 
 static bool x509_is_serial(const ASN1_STRING *serial)
 {
-    return ASN1_STRING_length(serial) > 0 && ASN1_STRING_length(serial) <= 21;
+    const size_t n = mk_der_bytes(serial).n;
+
+    return n > 0 && n <= 21;
 }
 
 /* OpenSSL takes any other byte for TRUE as well. */

@@ -16,6 +16,7 @@
  * every link proves its key again. */
 #include "net/chan.h"
 #include "base/assert.h"
+#include "crypto/openssl_names.h"
 #include "env/address.h"
 
 #include <limits.h>
@@ -97,21 +98,21 @@ static BIO_METHOD *tls_bio_method(void)
 
 static int tls_cert_fill(X509 *x, EVP_PKEY *pkey, const struct mk_peer *peer)
 {
-    X509_NAME *name = X509_get_subject_name(x);
+    X509_NAME *name = X509_NAME_new();
     char hex[MK_ID_HEX];
+    bool filled;
 
     mk_peer_hex(peer, hex);
     /* Dates say nothing here; all of time keeps the clock out of it. */
-    return X509_set_version(x, X509_VERSION_3) == 1 &&
-                   ASN1_INTEGER_set(X509_get_serialNumber(x), 1) == 1 &&
-                   ASN1_TIME_set_string(X509_getm_notBefore(x), "19700101000000Z") == 1 &&
-                   ASN1_TIME_set_string(X509_getm_notAfter(x), "99991231235959Z") == 1 &&
-                   X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (uint8_t *)hex, -1, -1,
-                                              0) == 1 &&
-                   X509_set_issuer_name(x, name) == 1 && X509_set_pubkey(x, pkey) == 1 &&
-                   X509_sign(x, pkey, NULL) > 0
-               ? 0
-               : MK_EIO;
+    filled = name != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
+             ASN1_INTEGER_set(X509_get_serialNumber(x), 1) == 1 &&
+             ASN1_TIME_set_string(X509_getm_notBefore(x), "19700101000000Z") == 1 &&
+             ASN1_TIME_set_string(X509_getm_notAfter(x), "99991231235959Z") == 1 &&
+             X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (uint8_t *)hex, -1, -1, 0) == 1 &&
+             X509_set_subject_name(x, name) == 1 && X509_set_issuer_name(x, name) == 1 &&
+             X509_set_pubkey(x, pkey) == 1 && X509_sign(x, pkey, NULL) > 0;
+    X509_NAME_free(name);
+    return filled ? 0 : MK_EIO;
 }
 
 /* Gives the context a certificate made from key. */
@@ -146,7 +147,7 @@ static int tls_cert_peer(X509 *x, struct mk_peer *ret)
         return MK_EIDENTITY;
     X509_get0_signature(&sig_bits, &alg, x);
     if (OBJ_obj2nid(alg->algorithm) != NID_ED25519 ||
-        ASN1_STRING_length(sig_bits) != (int)sizeof sig.b)
+        ASN1_STRING_get_length(sig_bits) != sizeof sig.b)
         return MK_ESIGNATURE;
     memcpy(sig.b, ASN1_STRING_get0_data(sig_bits), sizeof sig.b);
     tbs_n = i2d_re_X509_tbs(x, &tbs);

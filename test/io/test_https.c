@@ -34,14 +34,17 @@ static void party_make(enum party p, time_t now)
         parties[p].is_ca
             ? X509V3_EXT_conf_nid(NULL, NULL, NID_basic_constraints, "CA:TRUE")
             : X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, "DNS:a.test,IP:::1");
+    X509_NAME *name = X509_NAME_new();
     uint8_t der[64], *end = der;
 
     parties[p].key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
     X509_set_version(x, X509_VERSION_3);
     ASN1_TIME_set(X509_getm_notBefore(x), now - 1);
     ASN1_TIME_set(X509_getm_notAfter(x), now + DAY_S);
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(x), "CN", MBSTRING_ASC,
-                               (const uint8_t *)parties[p].name, -1, -1, 0);
+    X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const uint8_t *)parties[p].name, -1, -1,
+                               0);
+    X509_set_subject_name(x, name);
+    X509_NAME_free(name);
     X509_set_issuer_name(x, X509_get_subject_name(parties[parties[p].issuer].cert));
     X509_set_pubkey(x, parties[p].key);
     X509_add_ext(x, ext, -1);

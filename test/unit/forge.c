@@ -83,13 +83,16 @@ void forge_done(struct forge *f)
 
 /* --- certificates --------------------------------------------------------------------------- */
 
-static void set_name(X509_NAME *name, const char *cn)
+static X509_NAME *new_name(const char *cn)
 {
+    X509_NAME *name = X509_NAME_new();
+
     assert_int_equal(
         X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const uint8_t *)cn, -1, -1, 0), 1);
     assert_int_equal(
         X509_NAME_add_entry_by_txt(name, "O", MBSTRING_UTF8, (const uint8_t *)"Forgers", -1, -1, 0),
         1);
+    return name;
 }
 
 static void add_raw(X509 *x, const char *oid, bool critical, const void *p, size_t n)
@@ -177,12 +180,15 @@ void forge_certificate(struct forge *f, const struct forge_cert *c, struct mk_bu
 {
     X509 *x = X509_new();
     uint8_t *der = NULL;
+    X509_NAME *subject = new_name(c->subject), *issuer = new_name(c->issuer);
     int n;
 
     X509_set_version(x, 2);
     ASN1_INTEGER_set(X509_get_serialNumber(x), c->serial);
-    set_name(X509_get_subject_name(x), c->subject);
-    set_name(X509_get_issuer_name(x), c->issuer);
+    X509_set_subject_name(x, subject);
+    X509_set_issuer_name(x, issuer);
+    X509_NAME_free(subject);
+    X509_NAME_free(issuer);
     ASN1_TIME_set(X509_getm_notBefore(x), (time_t)c->from);
     ASN1_TIME_set(X509_getm_notAfter(x), (time_t)c->to);
     X509_set_pubkey(x, f->key[c->key]);
@@ -312,14 +318,13 @@ void forge_list(struct forge *f, const struct forge_cert *signer, unsigned revok
                 struct mk_buf *out)
 {
     X509_CRL *crl = X509_CRL_new();
-    X509_NAME *name = X509_NAME_new();
+    X509_NAME *name = new_name(signer->subject);
     ASN1_TIME *t = ASN1_TIME_new();
     ASN1_INTEGER *number = ASN1_INTEGER_new();
     uint8_t *der = NULL;
     int n;
 
     X509_CRL_set_version(crl, 1);
-    set_name(name, signer->subject);
     X509_CRL_set_issuer_name(crl, name);
     X509_CRL_set1_lastUpdate(crl, ASN1_TIME_set(t, (time_t)f->list_from));
     X509_CRL_set1_nextUpdate(crl, ASN1_TIME_set(t, (time_t)f->list_to));

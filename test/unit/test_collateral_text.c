@@ -3,6 +3,7 @@
 #include "tcb_json.h"
 #include "vectors.h"
 
+#include "attest/der.h"
 #include "attest/pieces.h"
 #include "attest/tcb.h"
 #include "attest/x509.h"
@@ -275,15 +276,16 @@ static void compare_certificate(struct mk_bytes der)
     const uint8_t *p = der.p;
     X509 *x = d2i_X509(NULL, &p, (long)der.n);
     struct x509_cert c;
+    struct mk_bytes serial;
     uint8_t point[65];
     char name[64];
     size_t n;
 
     assert_non_null(x);
+    serial = mk_der_bytes(X509_get0_serialNumber(x));
     assert_int_equal(mk_x509_cert_parse(&c, der, NULL), 0);
-    assert_int_equal(c.serial.n, X509_get0_serialNumber(x)->length + (c.serial.p[0] == 0));
-    assert_memory_equal(c.serial.p + (c.serial.p[0] == 0), X509_get0_serialNumber(x)->data,
-                        X509_get0_serialNumber(x)->length);
+    assert_int_equal(c.serial.n, serial.n + (c.serial.p[0] == 0));
+    assert_memory_equal(c.serial.p + (c.serial.p[0] == 0), serial.p, serial.n);
     EVP_PKEY_get_octet_string_param(X509_get0_pubkey(x), "pub", point, sizeof point, &n);
     assert_memory_equal(c.key, point + 1, 64);
     X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, (char *)point, 64);

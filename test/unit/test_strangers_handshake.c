@@ -208,14 +208,16 @@ static void test_dead_link_loses(void **state)
 static X509 *make_cert(EVP_PKEY *subject, EVP_PKEY *signer, const EVP_MD *md)
 {
     X509 *x = X509_new();
-    X509_NAME *name = X509_get_subject_name(x);
+    X509_NAME *name = X509_NAME_new();
 
     X509_set_version(x, X509_VERSION_3);
     ASN1_INTEGER_set(X509_get_serialNumber(x), 1);
     ASN1_TIME_set_string(X509_getm_notBefore(x), "19700101000000Z");
     ASN1_TIME_set_string(X509_getm_notAfter(x), "99991231235959Z");
     X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const uint8_t *)"x", -1, -1, 0);
+    X509_set_subject_name(x, name);
     X509_set_issuer_name(x, name);
+    X509_NAME_free(name);
     X509_set_pubkey(x, subject);
     assert_true(X509_sign(x, signer, md) > 0);
     return x;

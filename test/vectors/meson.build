@@ -9,9 +9,9 @@ vectors_src = files(
 if not get_option('tests') # a cross build, whose runner test/dist starts under QEMU
   cmocka_dir = '../../build-deps/src' / fs.name(run_command(deps_tool, 'fetch', 'cmocka', check: true).stdout().strip())
   cmocka_inc = include_directories(cmocka_dir / 'include', is_system: true)
-  cmocka_dep = declare_dependency(include_directories: cmocka_inc, compile_args: '-DHAVE_UINTPTR_T',
+  cmocka_dep = declare_dependency(include_directories: cmocka_inc, compile_args: '-DCMOCKA_DISABLE_DEPRECATION_WARNINGS',
     link_with: static_library('cmocka', cmocka_dir / 'src/cmocka.c', include_directories: cmocka_inc,
-                              c_args: ['-w', '-DHAVE_INTTYPES_H', '-DHAVE_SIGNAL_H', '-DHAVE_STRINGS_H', '-DHAVE_UINTPTR_T']))
+                              c_args: ['-w', '-DHAVE_INTTYPES_H', '-DHAVE_SIGNAL_H', '-DHAVE_STRINGS_H']))
 endif
 vectors_exe = executable('vectors', 'main.c', vectors_src, get_variable('organisms_vectors', []),
   '../../lib/span/test/bed.c', include_directories: '../unit', dependencies: [organisms_dep, cmocka_dep],

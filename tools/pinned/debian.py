@@ -9,7 +9,7 @@ from .sources import SOURCES
 
 STABLE = 'trixie', 'trixie-security'
 # Pins that are fetched elsewhere, but should follow a package of Debian's.
-FOLLOWED = {'llhttp': [Apt('llhttp', 'forky')]}
+FOLLOWED = {'llhttp': [Apt('llhttp', 'forky')], 'openssl': [Apt('openssl', 'experimental')]}
 # A stable update with patches of Debian's. `~deb13u1` is only a new upstream release, rebuilt for stable.
 PATCHED = r'\+deb\d+u\d+$|~deb\d+u(?!1$)\d+$'
 

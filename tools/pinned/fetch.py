@@ -16,7 +16,7 @@ from .common import CACHE, Failure, cached, say, write
 from .origins import Upstream
 from .sources import SOURCES, Source
 
-KINDS = 'apt,cargo,npm,pip,upstream'
+KINDS = 'apt,cargo,pip,upstream'
 
 
 def selection(source: Source, names: list[str]) -> dict[str, str]:

@@ -20,12 +20,12 @@ PLATFORMS = {
 # What remains is TLS 1.2 and 1.3, X.509, RSA, elliptic curves, AES, ChaCha20, SHA and scrypt.
 # The system's configuration file is for the system's OpenSSL, and may name modules that this one cannot load.
 UNUSED = """apps argon2 aria async autoload-config bf blake2 camellia cast cmac cmp cms comp ct des dgram dh docs
-    dsa dso dtls ec2m engine gost http idea legacy makedepend md4 mdc2 ml-dsa module nextprotoneg ocb ocsp psk quic rc2 rc4
+    dsa dso dtls ec2m ech gost http idea legacy lms makedepend md4 mdc2 ml-dsa module nextprotoneg ocb ocsp psk quic rc2 rc4
     rfc3779 rmd160 seed shared siphash siv slh-dsa sm2 sm3 sm4 srp srtp ssl-trace tests thread-pool tls1 tls1_1 ts
     ui-console whirlpool""".split()
 OPTIONS = ['--prefix=/nonexistent', '--libdir=lib', '--openssldir=/etc/ssl', *(f'no-{name}' for name in UNUSED)]
 # In WebAssembly only a link uses it: TLS 1.3 with Ed25519 and X25519, and no system but a clock and entropy.
-WASI_UNUSED = """afalgeng asm atexit autoerrinit deprecated err filenames ktls ml-kem multiblock posix-io
+WASI_UNUSED = """asm autoerrinit deprecated err filenames ktls ml-kem multiblock posix-io
     scrypt secure-memory sock stdio threads tls1_2""".split()
 WASI_OPTIONS = [*OPTIONS, *(f'no-{name}' for name in WASI_UNUSED), '--with-rand-seed=getrandom']
 # It takes the compiler's place. The generators of assembly code choose instructions by the version that it prints.
@@ -39,7 +39,7 @@ esac
 
 def record(tree: Path, platform: str, options: list[str]) -> Recipe:
     if not (shutil.which('perl') and shutil.which('make')):
-        raise Failure('install the development files of OpenSSL 3 and pkg-config, or else perl and make to compile it')
+        raise Failure('install the development files of OpenSSL and pkg-config, or else perl and make to compile it')
     say(f'configuring openssl for {platform}')
     with tempfile.TemporaryDirectory() as folder:
         work = Path(folder, 'openssl')

@@ -101,17 +101,6 @@ class Cargo(Origin):
 
 
 @dataclass
-class Npm(Origin):
-    kind = 'npm'
-    package: str
-
-    def download(self, version: str, work: Path) -> Path:
-        run('npm', 'pack', self.package, '--ignore-scripts', '--prefer-offline', '--no-update-notifier',
-            '--fetch-retries=1', '--fetch-timeout=60000', '--loglevel=error', cwd=work)
-        return only_file(work, '*.tgz')
-
-
-@dataclass
 class Pip(Origin):
     """pip runs the setup script of a source archive, so it must first verify the whole archive."""
     kind = 'pip'

@@ -58,8 +58,8 @@ def jansson(tree: Path, target: Target) -> Recipe:
     flags = '-Isrc' + have('STDINT_H UNISTD_H FCNTL_H SCHED_H SYS_TIME_H SYS_TYPES_H ATOMIC_BUILTINS')
     if target.system != 'wasi':
         flags += ' -DUSE_URANDOM' + have('OPEN READ CLOSE GETPID GETTIMEOFDAY SCHED_YIELD')
-    return Recipe(units(tree, 'src/*.c', flags), ['src'], {'src/jansson_private_config.h': ''} | template(
-        tree, 'src/jansson_config.h', json_inline='inline', json_have_long_long='1', json_have_localeconv='1',
+    return Recipe(units(tree, 'src/*.c', flags, without='dtoa'), ['src'], {'src/jansson_private_config.h': ''} | template(
+        tree, 'src/jansson_config.h', json_inline='inline', json_have_long_long='1',
         json_have_atomic_builtins='1', json_have_sync_builtins='1'), 'jansson*')
 
 
