@@ -1,6 +1,6 @@
 // BLS for beacon_bed.py, by a library that the product does not use. It answers each line:
 // "SECRET" with the public key, "SECRET MESSAGE" with the signature. Secrets are small numbers.
-const { bls12_381: bls } = require('@noble/curves/bls12-381');
+const { bls12_381: bls } = require('@noble/curves/bls12-381.js');
 
 const DST = 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 const COMPRESSED = 1n << 383n;

@@ -45,7 +45,6 @@ async function a2a() {
 
 async function main() {
   await mcp(load('sdk/client/index.js', 'sdk/client/stdio.js', 'sdk/client/streamableHttp.js'));
-  if (parseInt(process.versions.node, 10) < 20) return console.log('# the newer clients need Node.js 20');
   await mcp(load('client', 'client/stdio'), { versionNegotiation: { mode: { pin: '2026-07-28' } } });
   await a2a();
 }

@@ -5,12 +5,12 @@
 const assert = require('assert');
 const {randomBytes} = require('crypto');
 const {pathToFileURL} = require('url');
-const {bls12_381: bls} = require('@noble/curves/bls12-381');
+const bls = require('@noble/curves/bls12-381.js').bls12_381.longSignatures;
 
 const DST = 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 const hex = data => '0x' + Buffer.from(data).toString('hex');
 const bytes = text => Buffer.from(text.slice(2), 'hex');
-const secret = validator => BigInt(validator + 1);
+const secret = validator => Buffer.from((validator + 1).toString(16).padStart(64, '0'), 'hex');
 
 async function main(lodestar, genesisFork, fuluFork, validatorsRoot) {
   const load = name => import(pathToFileURL(`${lodestar}/node_modules/@lodestar/${name}/lib/index.js`));
@@ -21,7 +21,7 @@ async function main(lodestar, genesisFork, fuluFork, validatorsRoot) {
   const BUILDER = domain(params.DOMAIN_APPLICATION_BUILDER, bytes(genesisFork), Buffer.alloc(32));
   const PROPOSER = domain(params.DOMAIN_BEACON_PROPOSER, bytes(fuluFork), bytes(validatorsRoot));
   const root = (type, value, within) => ssz.phase0.SigningData.hashTreeRoot({objectRoot: type.hashTreeRoot(value), domain: within});
-  const sign = (validator, ...what) => hex(bls.sign(root(...what), secret(validator), {DST}));
+  const sign = (validator, ...what) => hex(bls.sign(bls.hash(root(...what), DST), secret(validator)).toBytes());
   const {BlindedBeaconBlock, BeaconBlock, BuilderBid} = ssz.electra;
 
   // Gives every number and byte string a random value, and every empty list that may have them some items.
@@ -40,13 +40,13 @@ async function main(lodestar, genesisFork, fuluFork, validatorsRoot) {
     preset: () => params.presetToJson(params.activePreset),
     toSsz: (name, json) => hex(sszTypesFor('fulu')[name].serialize(sszTypesFor('fulu')[name].fromJson(json))),
     fromSsz: (name, data) => sszTypesFor('fulu')[name].toJson(sszTypesFor('fulu')[name].deserialize(bytes(data))),
-    key: validator => hex(bls.getPublicKey(secret(validator))),
+    key: validator => hex(bls.getPublicKey(secret(validator)).toBytes()),
     register(validator, message) {
       const type = ssz.bellatrix.ValidatorRegistrationV1;
       return {message, signature: sign(validator, type, type.fromJson(message), BUILDER)};
     },
     bidHolds({message, signature}) {
-      return bls.verify(bytes(signature), root(BuilderBid, BuilderBid.fromJson(message), BUILDER), bytes(message.pubkey), {DST});
+      return bls.verify(bytes(signature), bls.hash(root(BuilderBid, BuilderBid.fromJson(message), BUILDER), DST), bytes(message.pubkey));
     },
     // A signed blinded block with every kind of operation, and the SSZ bytes of its signed header.
     propose(validator, fields, bid) {

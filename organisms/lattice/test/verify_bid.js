@@ -6,7 +6,7 @@
 'use strict';
 
 const {createHash} = require('crypto');
-const {bls12_381: bls} = require('@noble/curves/bls12-381');
+const {bls12_381: bls} = require('@noble/curves/bls12-381.js');
 
 const CHUNK = 32;
 const DOMAIN_BUILDER = '0x00000001';
@@ -33,5 +33,5 @@ const domain = Buffer.concat([bytes(DOMAIN_BUILDER), container([bytes(process.ar
 require('readline').createInterface({input: process.stdin}).on('line', line => {
   const {message, signature} = JSON.parse(line);
   const root = container([container(BID_TRACE.map(name => bytes(message[name]))), domain]);
-  console.log(JSON.stringify(bls.verify(bytes(signature), root, bytes(message.builder_pubkey), {DST})));
+  console.log(JSON.stringify(bls.longSignatures.verify(bytes(signature), bls.longSignatures.hash(root, DST), bytes(message.builder_pubkey))));
 });

@@ -1,6 +1,8 @@
 // Other people's libraries judge our signatures: node stock.js CHECK ARGUMENT...
 const assert = require('node:assert');
 
+const bytes = (hex) => Buffer.from(hex, 'hex');
+
 const checks = {
   // drand-client verifies each round that it fetches under the pinned key.
   async drand(url, chainHash, publicKey) {
@@ -22,25 +24,25 @@ const checks = {
   },
 
   async bip340(key, message, signature) {
-    assert(require('@noble/curves/secp256k1').schnorr.verify(signature, message, key.slice(2)));
+    assert(require('@noble/curves/secp256k1.js').schnorr.verify(bytes(signature), bytes(message), bytes(key.slice(2))));
   },
 
   async validator(key, root, signature) {
-    const { bls12_381: bls } = require('@noble/curves/bls12-381');
-    assert(bls.verify(signature, root, key, { DST: 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_' }));
+    const bls = require('@noble/curves/bls12-381.js').bls12_381.longSignatures;
+    assert(bls.verify(bytes(signature), bls.hash(bytes(root), 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_'), bytes(key)));
   },
 
   // Opens a file that is sealed to one image under the secret key 1, by docs/spec/signer.md.
   async unseal(path) {
-    const { bls12_381: bls } = require('@noble/curves/bls12-381');
-    const { blake3 } = require('@noble/hashes/blake3');
+    const { bls12_381: bls } = require('@noble/curves/bls12-381.js');
+    const { blake3 } = require('@noble/hashes/blake3.js');
     const length = (part) => Buffer.from(BigUint64Array.of(BigInt(part.length)).buffer);
     const tagged = (tag, part) => blake3(Buffer.concat([Buffer.from(tag + '|\x01'), part].flatMap((p) => [length(p), p])));
     const file = Buffer.from(require('node:fs').readFileSync(path, 'ascii').replace(/^.*/, ''), 'base64');
     const imageAt = 1 + file[0] + 1 + 96 + 1, boxAt = imageAt + 3 * 48 + 2, bodyAt = boxAt + 128;
     const identity = Buffer.concat([file.subarray(imageAt, imageAt + 3 * 48), Buffer.of(0)]);
     const signature = bls.G1.hashToCurve(identity, { DST: 'COALITION-IMAGE-KEY-V1_BLS12381G1_XMD:SHA-256_SSWU_RO_' });
-    const value = bls.pairing(signature, bls.G2.ProjectivePoint.fromHex(file.subarray(boxAt, boxAt + 96)));
+    const value = bls.pairing(signature, bls.G2.Point.fromBytes(file.subarray(boxAt, boxAt + 96)));
     const numbers = ['c0', 'c1', 'c2'].flatMap((c) => [value.c0[c], value.c1[c]]).flatMap((x) => [x.c0, x.c1]);
     const mask = tagged('ibe-mask', Buffer.concat(numbers.map((x) => bls.fields.Fp.toBytes(x))));
     const key = tagged('image-key-file', mask.map((b, i) => b ^ file[boxAt + 96 + i]));
