@@ -14,14 +14,14 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # The formatter and the linters are those of Debian 12. The tests need root for their namespaces and FUSE.
+  # The libraries are those of Debian 12. The tests need root for their namespaces and FUSE.
   ci:
     runs-on: ubuntu-24.04
     container: {image: 'debian:12', options: --privileged --init}
     timeout-minutes: 90
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
@@ -38,15 +38,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version-file: .python-version
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
+      - uses: ./.github/actions/toolchains
       - name: Allow the namespaces that tests run in
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: make test
@@ -55,17 +50,17 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: make dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -76,28 +71,30 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-26]
         package: [archive, wheel, npm, source]
         include:
           - {runner: ubuntu-24.04, system: linux-x86_64}
           - {runner: ubuntu-24.04-arm, system: linux-arm64}
-          - {runner: macos-15, system: macos-arm64}
+          - {runner: macos-26, system: macos-arm64}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
     env:
       PACKAGE: ${{ matrix.package }}
       SYSTEM: ${{ matrix.system }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - if: matrix.package == 'source' && runner.os == 'Linux'
+        uses: ./.github/actions/toolchains
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist
