@@ -1,4 +1,4 @@
-# Thin wrappers around meson and the scripts in tools/. On a fresh machine:
+# Thin wrappers around meson and the scripts in tools/. They need GCC 16 and Python 3.15:
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
@@ -42,6 +42,13 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire
 INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/libcoalition_twins.a
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
+
+# A toolchain that is too old stops make before it installs anything. The goals that compile with zig need only Python.
+CHECKED = $(filter-out help clean docs,$(or $(MAKECMDGOALS),all))
+compiler = '$(if $(filter default,$(origin $1)),$2,$(or $($1),$2))'
+COMPILERS = $(if $(filter-out dist wheel npm client-wasm,$(CHECKED)),$(call compiler,CC,cc) $(call compiler,CXX,c++))
+TOO_OLD := $(if $(CHECKED),$(shell tools/check-toolchain python3 $(COMPILERS) 2>&1))
+$(if $(TOO_OLD),$(error $(TOO_OLD)))
 
 .PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-tools test-slow coverage interop nightly soak year day counts bench screenshot check format docs clean help
 

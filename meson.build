@@ -2,10 +2,16 @@ project('coalition', 'c', 'cpp',
   version: '0.7.0',
   license: 'Apache-2.0',
   meson_version: '>=1.4.0',
-  default_options: ['c_std=c23', 'cpp_std=c++23', 'warning_level=2', 'werror=true',
+  # The second standards only let an old compiler reach the check below.
+  default_options: ['c_std=c23,c11', 'cpp_std=c++23,c++11', 'warning_level=2', 'werror=true',
                     'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
+checked = run_command('tools/check-toolchain', 'python3', ' '.join(cc.cmd_array()),
+                      ' '.join(meson.get_compiler('cpp').cmd_array()), check: false)
+if checked.returncode() != 0
+  error(checked.stderr().strip())
+endif
 # The interpreter itself: a version manager's wrapper would add a tenth of a second to each of hundreds of calls.
 python = find_program(run_command('python3', '-c', 'import sys; print(sys.executable)', check: true).stdout().strip())
 add_project_arguments(cc.get_supported_arguments(

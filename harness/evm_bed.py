@@ -44,9 +44,7 @@ def find_anvil():
         found.append(real)
     if not found:
         checkout = ', or run `tools/npm install evm`' if Path(CONTRACTS).exists() else ''
-        # The package for all systems would install nothing under Debian 12's Node.
-        package = '@foundry-rs/anvil-linux-' + ('arm64' if os.uname().machine == 'aarch64' else 'amd64')
-        raise Missing(f"anvil, Foundry's local chain, is not on PATH: install it with `npm install -g {package}`{checkout}")
+        raise Missing(f"anvil, Foundry's local chain, is not on PATH: install it with `npm install -g @foundry-rs/anvil`{checkout}")
     return found[0]
 
 

@@ -11,13 +11,6 @@ from tap import Missing
 SETS = pathlib.Path(__file__).resolve().parents[1] / 'build-deps' / 'npm'
 
 
-def require_node(program: str, *oldest: int) -> None:
-    """Skips the case on an older Node, such as Debian 12's."""
-    found = subprocess.check_output(['node', '--version'], text=True)
-    if tuple(map(int, found[1:].split('.')[:2])) < oldest:
-        raise Missing(f'{program} needs Node.js {".".join(map(str, oldest))}')
-
-
 def node_modules(name):
     """The node_modules folder of the set test/npm/NAME; without it the case is skipped."""
     if not (SETS / name / 'installed').exists() or not shutil.which('node'):

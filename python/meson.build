@@ -1,5 +1,4 @@
 # The package finds libmosaik_ffi.so in the folders above it (coalition/_library.py).
-# Meson's module for Python would know this folder, but Debian 12's Meson cannot load it with Python 3.12 or later.
 python_folder = get_option('prefix') / run_command(python, '-c', '''
 import sysconfig
 scheme = "deb_system" if "deb_system" in sysconfig.get_scheme_names() else "posix_prefix"

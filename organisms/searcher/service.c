@@ -223,7 +223,7 @@ static const struct coa_command commands[] = {
      "seq, question, p, cites", searcher_command_forecast, options, true},
     {"searcher practice", "",
      "Run a local chain with two pools, a lattice and orders, until Ctrl-C.\nIt prints the command "
-     "that makes a bot for it, and needs anvil and Python 3.11.",
+     "that makes a bot for it, and needs anvil and Python 3.15.",
      NULL, searcher_command_practice, options, true},
     {0},
 };

@@ -11,6 +11,11 @@
 
 Everything read is verified; refusals say which rule. docs/reference/python.md tells more.
 """
+import sys as _sys
+
+if _sys.version_info < (3, 15):  # Debian's package puts these files where an older Python finds them
+    raise ImportError('coalition needs Python 3.15 or later, but this is Python ' + _sys.version.split()[0])
+
 from . import admission, codec, when
 from . import reports as reports  # noqa: F401
 from ._errors import OutcomeUnknown as OutcomeUnknown  # noqa: F401

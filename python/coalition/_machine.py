@@ -84,7 +84,6 @@ async def program(*words: object, data: bytes = b'', timeout: float = 60, env: O
     steps = asyncio.gather(_tail(process.stdout), _tail(process.stderr), _feed(process.stdin, data), process.wait())
     steps.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs its cancellation
     try:
-        # Before Python 3.12, wait_for() loses a cancellation that comes just as the program ends.
         await asyncio.wait([steps], timeout=timeout)
         if not steps.done():
             raise Failed(f'{what}: no end within {timeout:.0f} s')

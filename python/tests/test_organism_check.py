@@ -9,6 +9,7 @@ import subprocess
 import sys
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from committee import PATIENCE, until
 from test_organism_live import POLL_TOML, STOCK, Project, setUpModule  # noqa: F401
@@ -188,18 +189,16 @@ class Demo(Organism):
 
 
 class Versions(Demo):
-    def test_a_repr_differs_between_the_installed_versions(self):
+    def test_an_installed_version_that_is_too_old_is_named_and_not_run(self):
+        Path('bin').mkdir()
+        Path('bin/python3.14').write_text('#!/bin/sh\necho cpython 3.14.99 True\n')
+        Path('bin/python3.14').chmod(0o755)
         self.define(COLORS % 'color.value')
-        python = json.loads(self.check('--count', '5', '--json'))['python']
+        with mock.patch.dict(os.environ, PATH=f'{Path("bin").resolve()}:{os.environ["PATH"]}'):
+            python = json.loads(self.check('--count', '5', '--json'))['python']
         self.assertEqual(python['ran'][0], platform.python_version())
-        self.assertEqual([p for p in python['not_run'] if not re.search('3.11 or later|lacks ctypes', p['reason'])], [])
-        sides = {tuple(map(int, version.split('.')[:2])) < (3, 12) for version in python['ran']}
-        self.define('from collections import OrderedDict\n' + COLORS % 'repr(OrderedDict(color=color.value))')
-        if len(sides) == 2:
-            self.assertRegex(self.check('--count', '5', status=1), r'(?s)"Add".*Python 3\.\S+ gives another result')
-        else:
-            self.assertIn(f'ran under Python {platform.python_version()}', self.check('--count', '5'))
-            self.skipTest('the difference needs one Python before 3.12 and one from 3.12 on')
+        reasons = {entry['version']: entry['reason'] for entry in python['not_run']}
+        self.assertEqual(reasons['3.14.99'], 'the package needs 3.15 or later')
 
     def test_a_chosen_interpreter_needs_no_package_and_must_agree(self):
         Path('bare').write_text(f'#!/bin/sh\nunset PYTHONPATH MOSAIK_LIBRARY\nexec "{sys.executable}" -S "$@"\n')

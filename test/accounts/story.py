@@ -23,7 +23,7 @@ from check_page import browser
 from hosts_bed import Hosts, ask, must, temporary_hosts
 from package_bed import MODULE, TOOLS, output
 from program import run
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import PATIENCE, Missing, free_port, free_ports, note, play, until
 
 HERE = Path(__file__).resolve().parent
@@ -166,7 +166,6 @@ def started(s: Story) -> None:
     """four hosts run a club that only its members may read"""
     command = s.command()
     shutil.copytree(node_modules('web') / 'ws', 'node_modules/ws')
-    require_node('coalition-client', 26)
     if 'CLIENT_MODULE' not in os.environ:
         output(TOOLS / 'client-wasm', '--if-installed', MODULE)
     output(TOOLS / 'pack-npm', MODULE, 'packed')

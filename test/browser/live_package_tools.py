@@ -6,7 +6,7 @@ from pathlib import Path
 from hosts_bed import must
 from package_bed import BRIEFLY, RULES, Project, output, play_in_project, verified
 from program import Up
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import free_port, until
 
 
@@ -47,7 +47,6 @@ def secure(p: Project) -> None:
 
 def vite(p: Project) -> None:
     """it works in Vite's development server and in its build, without configuration, against `up`"""
-    require_node('Vite', 20, 19)
     command = 'node', node_modules('web') / 'vite/bin/vite.js'
     ports = {'dev': free_port(), 'preview': free_port()}
     Path('index.html').write_text(re.sub('.*importmap.*', '', Path('index.html').read_text(encoding='utf-8')), encoding='utf-8')

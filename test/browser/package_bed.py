@@ -12,7 +12,7 @@ from typing import Any
 
 from check_page import browser
 from hosts_bed import Hosts, ask, must, temporary_hosts
-from stock import Script, node_modules, require_node
+from stock import Script, node_modules
 from tap import PATIENCE, Missing, free_port, free_ports, note, play, until
 
 HERE = Path(__file__).resolve().parent
@@ -71,7 +71,6 @@ class Project(contextlib.ExitStack):
 
     def install(self) -> None:
         node_modules('operations')
-        require_node('coalition-client', 26)
         shutil.copytree(node_modules('web') / 'ws', 'ws')  # the test has no registry
         if 'CLIENT_MODULE' not in os.environ:
             output(TOOLS / 'client-wasm', '--if-installed', MODULE)

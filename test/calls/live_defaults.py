@@ -21,7 +21,7 @@ from build_bed import build, file_for, use_python
 from door_bed import Door
 from hosts_bed import ask, must
 from program import ROOT, Up, run
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import PATIENCE, Missing, play, until
 
 sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
@@ -247,7 +247,6 @@ def lost_start_of_agents():
 def javascript():
     """JavaScript sends the defaults under the same pins, and learns of a lost start"""
     modules = node_modules('web')
-    require_node('coalition-client', 26)
     built = subprocess.run([Path(ROOT, 'tools/client-wasm'), CLIENT_MODULE], capture_output=True, text=True, check=False)
     if built.returncode == 77:
         raise Missing(built.stdout + built.stderr)

@@ -26,7 +26,7 @@ from coalition.ranges import check_range, read_range
 from door_bed import Door
 from hosts_bed import must
 from program import ROOT, Up, run
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import PATIENCE, Missing, play, until
 
 sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
@@ -221,7 +221,6 @@ def changes() -> None:
 def javascript() -> None:
     """JavaScript has strings, takes a Date, and refuses numbers"""
     modules = node_modules('web')
-    require_node('coalition-client', 26)
     built = subprocess.run([Path(ROOT, 'tools/client-wasm'), CLIENT_MODULE], capture_output=True, text=True, check=False)
     if built.returncode == 77:
         raise Missing(built.stdout + built.stderr)

@@ -22,7 +22,7 @@ from door_bed import Door
 from hosts_bed import must
 from program import ROOT, run
 from refusal_bed import CALLS, TRUSTS, check, committees, compiled_client, line_client
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import PATIENCE, Missing, play
 
 sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
@@ -134,7 +134,6 @@ def python_asyncio():
 def javascript():
     """JavaScript"""
     modules = node_modules('web')
-    require_node('coalition-client', 26)
     built = subprocess.run([Path(ROOT, 'tools/client-wasm'), '--if-installed', CLIENT_MODULE], capture_output=True, text=True, check=False)
     if built.returncode == 77:
         raise Missing(built.stdout + built.stderr)

@@ -20,7 +20,7 @@ import coalition
 from door_bed import Door
 from hosts_bed import ask, must
 from program import ROOT, Up, run
-from stock import node_modules, require_node
+from stock import node_modules
 from tap import PATIENCE, Missing, play, until
 
 sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
@@ -123,7 +123,6 @@ def javascript():
 
 def install_javascript():
     modules = node_modules('web')
-    require_node('coalition-client', 26)
     if 'CLIENT_MODULE' not in os.environ:
         built = subprocess.run([Path(ROOT, 'tools/client-wasm'), '--if-installed', CLIENT_MODULE],
                                capture_output=True, text=True, check=False)

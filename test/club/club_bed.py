@@ -18,7 +18,7 @@ from typing import Any
 import run_page
 from check_page import browser
 from program import PROGRAM
-from stock import Script, node_modules, require_node
+from stock import Script, node_modules
 from tap import PATIENCE, Missing, note, play, until
 
 HERE = Path(__file__).resolve().parent
@@ -59,7 +59,6 @@ class Bed(contextlib.ExitStack):
         cache, chromium = node_modules('club').parent / 'cache', browser()
         if not chromium:
             raise Missing('no Chromium: run tools/setup page')
-        require_node('Vite', 20, 19)
         module = os.environ.get('CLIENT_MODULE', sys.argv[2])
         if 'CLIENT_MODULE' not in os.environ:
             output(ROOT / 'tools/client-wasm', '--if-installed', module)

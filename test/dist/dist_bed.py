@@ -82,7 +82,7 @@ def busybox():
 
 
 def interpreters():
-    """Options that add Python 3.11, pipx, Node.js and npm."""
+    """Options that add Python 3.15, pipx, Node.js and npm."""
     bare = outside('bare')
     return ['--ro-bind', bare, bare, '--setenv', 'PATH', f'{HOME}/.local/bin:{bare}/bin:/bin',
             '--setenv', 'PIP_NO_INDEX', '1', '--setenv', 'PIP_FIND_LINKS', bare / 'wheels',

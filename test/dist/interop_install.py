@@ -36,7 +36,7 @@ def from_archive(home):
 
 
 def with_pip(home):
-    """the wheel with pip, on glibc 2.17 and Python 3.11"""
+    """the wheel with pip, on glibc 2.17 and Python 3.15"""
     example_after(home, f'python3 -m venv venv; PATH=$PWD/venv/bin:$PATH; pip install /dist/{wheel(MANYLINUX).name}\n'
                   f'python -c "{IMPORT}"', old_system())
 

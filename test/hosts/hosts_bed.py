@@ -49,7 +49,7 @@ class Host(Shell):
         for file, text in {'passwd': 'root:x:0:0::/root:/bin/sh\n', 'group': 'root:x:0:\n', 'hosts': hosts.table,
                            'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files\n'}.items():
             (self.folder / 'etc' / file).write_text(text)
-        mounts = ''.join(f'mount -n --bind {self.folder}/{folder} /{folder}; ' for folder in PRIVATE)
+        mounts = hosts.mount_python + ''.join(f'mount -n --bind {self.folder}/{folder} /{folder}; ' for folder in PRIVATE)
         self.holder = Tool(*hosts.wire.inside(index, ['unshare', '--mount', 'sh', '-ec', mounts + 'echo ready; exec cat']))
         (self.folder / 'pid').write_text(str(self.holder.process.pid))
 
@@ -81,6 +81,9 @@ class Hosts(dict):
         shutil.copytree(HERE / 'bin', self.folder / 'bin')
         for script in ('test/docs/shims/systemctl', 'test/docs/shims/curl', 'system/postinst', 'system/prerm'):
             os.chmod(shutil.copy(ROOT / script, self.folder / 'bin'), 0o755)
+        # A host has its own /opt and /usr/local, where this Python may be.
+        (self.folder / 'python').mkdir()
+        self.mount_python = f'mount -n --bind {sys.base_prefix} {self.folder}/python; '
         super().__init__({name: Host(self, name, index) for index, name in enumerate(names)})
 
     def logs(self):

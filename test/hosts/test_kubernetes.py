@@ -13,7 +13,7 @@ import subprocess
 from hosts_bed import HERE, play_on_hosts
 from pod_bed import FIRST_TICK, HEALTHY, MANIFEST, MANUAL, Pod
 from run_page import blocks
-from stock import node_env, require_node
+from stock import node_env
 from tap import PATIENCE, until
 
 PODS = [f'coalition-{i}.coalition' for i in range(3)]
@@ -22,7 +22,6 @@ running = {}
 
 def validate(text):
     env = node_env('operations')
-    require_node('kubernetes-models', 22, 12)
     return subprocess.run(['node', HERE / 'manifest.js'], input=text, env=env, capture_output=True, text=True, timeout=PATIENCE)
 
 

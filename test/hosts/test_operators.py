@@ -33,7 +33,7 @@ class Owner(Shell):
     def __init__(self, name, host):
         self.name, self.host, self.home = name, host, host.home
         host.install()
-        host.env.update(ME=name, HOST=host.name, PATH='/usr/local/bin:/usr/bin:/bin',
+        host.env.update(ME=name, HOST=host.name, PATH=f'/usr/local/bin:{host.folder.parent}/python/bin:/usr/bin:/bin',
                         PYTHONPATH=python_environment()['PYTHONPATH'].replace(prefix(), '/usr/local'))
         host.run(f'chown {USER}:{USER} .')
         os.chmod(host.folder.parent, 0o755)

@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 
 from check_page import browser
-from stock import node_env, require_node
+from stock import node_env
 from stray_words import refuse_stray_words
 from tap import Missing, skip_all
 from wire_bed import Tool
@@ -15,7 +15,6 @@ def need_chromium(cases):
     """Skips them all where the browser or its driver is missing."""
     try:
         os.environ.update(node_env('operations'))
-        require_node('Playwright', 20)
     except Missing as e:
         skip_all(cases, e)
     if browser() is None:

@@ -13,7 +13,7 @@ from browser_bed import chromium
 from check_page import browser
 from owner_bed import Page, join_alice_and, mandate
 from program import PROGRAM, run
-from stock import node_env, require_node
+from stock import node_env
 from tap import PATIENCE, Missing, play, until
 from team_bed import running_team
 
@@ -172,7 +172,6 @@ def python(team):
 def page(team):
     """the owner's page shows the marks, and asks about the key"""
     os.environ.update(node_env('operations'))
-    require_node('Playwright', 20)
     if browser() is None:
         raise Missing('no Chromium: run tools/setup page')
     url = Page(team, 'bob').url

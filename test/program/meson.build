@@ -52,6 +52,7 @@ test('installed_demos', python, args: [apart, files('test_demos.py'), coalition_
      suite: ['program', 'heavy'], timeout: 600)
 test('packages', python, args: [files('test_packages.py'), coalition_exe], env: harness_env, protocol: 'tap',
      suite: ['program', 'alone'], timeout: 300)
+test('toolchain', python, args: files('test_toolchain.py'), env: harness_env, protocol: 'tap', suite: 'program', timeout: 300)
 test('source_install', python, args: [files('test_source_install.py'), coalition_exe], env: harness_env, protocol: 'tap',
      suite: ['program', 'heavy'], timeout: 300)
 test('wheel', python, args: [apart, files('test_wheel.py'), coalition_exe], depends: mosaik_ffi, protocol: 'tap',

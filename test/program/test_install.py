@@ -31,13 +31,12 @@ def install(folder):
 
 
 def headers(folder):
-    """each public header compiles alone, by what was installed, and a program may ignore results"""
-    names = [os.path.relpath(p, ROOT + '/include') for p in glob.glob(ROOT + '/include/*/*.h')
-             if not p.startswith(ROOT + '/include/internal/')]
-    assert len(names) > 30, names
-    for n, name in enumerate([*names, 'atlas/atlas.h', 'price-feed/price_feed.h']):
-        frame.write(folder, f'{n}.c', f'#include <{name}>\n')
-    must(*CC, '-std=c17', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'),
+    """each installed header compiles alone as C17, by what was installed, and a program may ignore results"""
+    names = [name for name in glob.glob(prefix() + '/include/**/*.h', recursive=True) if '/coalition/pinned/' not in name]
+    assert {'ffi.h', 'datum.h', 'price_feed.h', 'twins.h'} <= set(map(os.path.basename, names)), names
+    for n, name in enumerate(names):
+        frame.write(folder, f'{n}.c', f'#include "{name}"\n')
+    must(*CC, '-std=c17', '-Wall', '-Wc11-c23-compat', '-Werror', '-fsyntax-only', *flags('--cflags'),
          *os.listdir(folder), cwd=folder)
     careless = frame.write(folder, 'careless.c', '#include <mosaik/bytes.h>\nvoid f(char *p) { mk_unhex(p, 1, p, 2); }\n')
     must(*CC, '-std=c23', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'), careless, cwd=folder)
@@ -49,7 +48,7 @@ def headers(folder):
             assert '/pinned/' in name or '\n[[nodiscard]]' not in header.read(), f'{name} must use MK_NODISCARD'
     choice = frame.write(folder, 'choice.c', '#include <mosaik/datum.h>\n#define TABLE(F, S) F(S, Red, 0)\n'
                          'MK_CHOICE_DECLARE(color, TABLE)\nMK_CHOICE_DEFINE(color, TABLE)\n')
-    must(*CC, '-Werror', '-fsyntax-only', *flags('--cflags'), '-Wmissing-field-initializers', choice, cwd=folder)
+    must(*CC, '-std=c17', '-Werror', '-fsyntax-only', *flags('--cflags'), '-Wmissing-field-initializers', choice, cwd=folder)
 
 
 def cplusplus(folder):

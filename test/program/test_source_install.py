@@ -13,8 +13,8 @@ import frame
 from frame import ROOT
 from wheel_bed import USE
 
-PYTHON = '/usr/bin/python3'  # which every user may run
-BARE = 'cc c++ as ld ar sh cat dirname grep rm uname'.split()
+PYTHON = os.path.realpath(sys.executable)  # a version manager's link may be in root's home
+BARE = 'cc c++ as ld ar sh cat dirname grep head rm uname'.split()
 ISOLATE = """set -e; ip link set lo up
     for d in /usr/share/cargo /usr/local/src /usr/share/llhttp; do [ ! -d $d ] || mount -t tmpfs none $d; done
     exec "$@" """
@@ -32,7 +32,7 @@ def small_copy(folder, name):
     tree = Path(folder, name)
     for part in 'tools/packages', 'tools/pinned', 'python/coalition', 'python/mosaik', 'rust/coalition':
         shutil.copytree(Path(ROOT, part), tree / part, ignore=shutil.ignore_patterns('target', '__pycache__'))
-    for part in 'meson.build', 'LICENSE', 'tools/setup', 'tools/build':
+    for part in 'meson.build', 'LICENSE', 'tools/setup', 'tools/build', 'tools/check-toolchain':
         shutil.copy(Path(ROOT, part), tree / part)
     (tree / 'tools/build').write_text(f"""#!/bin/sh
         printf x >>'{folder}/builds'
@@ -47,7 +47,7 @@ def without_compilers(folder):
     p = hook(tree, 'prepare_metadata_for_build_wheel', folder, PATH=folder)
     assert 'Name: coalition' in Path(folder, p.stdout.strip(), 'METADATA').read_text(), p
     p = hook(tree, 'build_wheel', folder, PATH=folder, CC='', CXX='')
-    assert p.returncode == 1 and p.stderr.startswith('missing: cc, c++') and 'apt install g++' in p.stderr, p
+    assert p.returncode == 2 and 'GCC 16' in p.stderr and 'cc is missing, c++ is missing' in p.stderr, p
 
 
 def one_build(folder):

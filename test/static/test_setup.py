@@ -12,7 +12,7 @@ from pathlib import Path
 from tap import play, skip_all
 
 ROOT = Path(__file__).resolve().parents[2]
-PRESENT = 'gcc g++ libc6-dev dpkg-dev make meson ninja-build pkg-config python3 python3-venv ca-certificates'.split()
+PRESENT = 'libc6-dev dpkg-dev make meson ninja-build pkg-config ca-certificates'.split()
 LIBRARIES = ['node-llhttp', *(f'lib{name}-dev' for name in
              'uv1 ssl sodium secp256k1 jansson utf8proc cmark-gfm cmark-gfm-extensions expat1 tomlplusplus rust-blake3'.split())]
 ENTER = 'mount --bind "$0/os-release" /etc/os-release && mount -t tmpfs none /run && exec "$@"'
@@ -76,7 +76,7 @@ def added(root):
 def ubuntu():
     """Ubuntu gets the packages that it has, and no other libraft or source; the next run is silent"""
     with system('ubuntu', 'noble', PRESENT[1:]) as root:
-        publish(root, 'noble', {'gcc': '1', 'libyaml-dev': '0.2.5-1', 'libraft-dev': '0.23.0-1'})
+        publish(root, 'noble', {'libc6-dev': '1', 'libyaml-dev': '0.2.5-1', 'libraft-dev': '0.23.0-1'})
         p = setup(root)
         assert p.returncode == 0 and has(root, 'libyaml-dev') and not has(root, 'libraft-dev') and not added(root), p
         p = setup(root)
@@ -104,11 +104,10 @@ def no_backports():
 
 
 def other_system():
-    """another system needs only compilers and Python, and is told its own command for them"""
+    """on another system nothing is installed, and it is told what the tests use"""
     with system('alpine', 'none', []) as root:
-        assert setup(root).returncode == 0
-        p = setup(root, CXX='absent++')
-        assert p.returncode == 2 and 'apk add' in p.stderr, p
+        p = setup(root, 'test')
+        assert p.returncode == 0 and 'libcmocka-dev' in p.stdout and not has(root, 'libcmocka-dev'), p
 
 
 def old_rust():
@@ -121,7 +120,18 @@ def old_rust():
             assert p.returncode == status and ('rustup toolchain install' in p.stderr) == bool(status), p
 
 
-CASES = [ubuntu, backports, no_backports, other_system, old_rust]
+def old_node():
+    """so is a Node.js that is too old"""
+    with system('alpine', 'none', []) as root:
+        for version, status in (25, 2), (26, 0):
+            for name in 'node', 'npm':
+                write(root / 'bin' / name, f'#!/bin/sh\necho {version}\n')
+                (root / 'bin' / name).chmod(0o755)
+            p = setup(root, 'npm')
+            assert p.returncode == status and ('Node.js 26' in p.stderr) == bool(status), p
+
+
+CASES = [ubuntu, backports, no_backports, other_system, old_rust, old_node]
 if not shutil.which('apt-get') or subprocess.run(['unshare', '-rmn', 'true']).returncode != 0:
     skip_all(CASES, 'needs apt and user namespaces')
 os.umask(0o022)

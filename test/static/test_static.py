@@ -453,15 +453,6 @@ def spec_is_explained():
     return f'missing: {", ".join(sorted(missing))}' if missing else None
 
 
-def native_packages_need_no_node():
-    """An older Node would leave them out in silence; `tools/npm lock` drops the demand."""
-    found = []
-    for path in [*glob.glob(ROOT + '/test/npm/*/package-lock.json'), ROOT + '/examples/club/package-lock.json']:
-        with open(path, encoding='utf-8') as f:
-            found += [name for name, package in json.load(f)['packages'].items() if {'cpu', 'engines'} <= package.keys()]
-    return ', '.join(found) or None
-
-
 CASES = [layers_portable, layers_output, layers_upward, layers_member_order, layers_member_raft, layers_member_frozen, layers_member_parts,
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_subjects, layers_internals, layers_of_the_tree,
@@ -470,7 +461,7 @@ CASES = [layers_portable, layers_output, layers_upward, layers_member_order, lay
          headers_compile_as_cplusplus,
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
-         symbols_have_a_prefix, native_packages_need_no_node,
+         symbols_have_a_prefix,
          python_has_no_import_cycle, glossary_names_exist, where_to_look_exists, citations_resolve, spec_is_explained,
          levels_are_in_one_header]
 

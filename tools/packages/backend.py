@@ -1,4 +1,4 @@
-"""The hooks that pip calls (PEP 517). They need compilers, and no root."""
+"""The hooks that pip calls (PEP 517). They need compilers, and no root. An old Python must get as far as require()."""
 from __future__ import annotations
 
 import contextlib
@@ -19,22 +19,30 @@ OPTIONS = ['-Dwerror=false', '-Dtests=false', '--buildtype=release']
 KEPT_SECONDS = 600
 
 
-def missing_compilers() -> list[str]:
-    return [name for variable, name in (('CC', 'cc'), ('CXX', 'c++')) if not (os.environ.get(variable) or shutil.which(name))]
+def require(*compilers: str) -> None:
+    if status := subprocess.run([ROOT / 'tools/check-toolchain', sys.executable, *compilers]).returncode:
+        sys.exit(status)
+
+
+def own_python() -> Path:
+    """A folder whose `python3` is this interpreter. A build folder keeps that path, so it must outlast pip's environment."""
+    link = ROOT / 'build-deps/pip-bin/python3'
+    link.parent.mkdir(parents=True, exist_ok=True)
+    link.unlink(missing_ok=True)
+    link.symlink_to(os.path.realpath(sys.executable))
+    return link.parent
 
 
 def compiled() -> Path:
+    require(os.environ.get('CC') or 'cc', os.environ.get('CXX') or 'c++')
     progress.show('building from source, which takes several minutes the first time')
     # pip's isolation would hide meson's own modules from meson, and pipx's would hide those beside our scripts.
     env = {k: v for k, v in os.environ.items() if k not in ('PYTHONPATH', 'PYTHONNOUSERSITE', 'PYTHONSAFEPATH')}
-    env['PATH'] = os.pathsep.join([*os.get_exec_path(), str(Path(sys.executable).parent)])
-    self_contained = (ROOT / 'MANIFEST').exists() and not missing_compilers()
+    env['PATH'] = os.pathsep.join([str(own_python()), *os.get_exec_path()])
     # Never through sudo, because pip hides what a build does. If it fails, the pinned sources remain.
-    if os.geteuid() == 0 and shutil.which('apt-get') and not self_contained:
+    # The source archive has them all.
+    if os.geteuid() == 0 and shutil.which('apt-get') and not (ROOT / 'MANIFEST').exists():
         subprocess.run([ROOT / 'tools/setup'], env=env)
-    if names := missing_compilers():
-        sys.exit(f'missing: {", ".join(names)}\nInstall compilers for C and C++ (Debian and Ubuntu: `sudo apt install g++`; '
-                 'tools/setup names the command for other systems). A wheel of a release needs none.')
     if not progress.follow([ROOT / 'tools/build', BUILD, *OPTIONS, PROGRAM, LIBRARY], dict(env, SETUP='no')):
         sys.exit('coalition did not compile; the cause is above. See docs/development/dependencies.md.')
     return BUILD
@@ -72,6 +80,7 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
 
 
 def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: object = None) -> str:
+    require()  # or pip would refuse an old Python itself, without naming the prebuilt packages
     folder = Path(metadata_directory, wheel.INFO)
     folder.mkdir()
     (folder / 'METADATA').write_text(METADATA, 'utf-8')

@@ -63,7 +63,7 @@ cpp_link_args = {link}
 
 
 def environment() -> list[str]:
-    """The start of a command. Meson is the pinned one, because Debian 12's does not know zig's linker."""
+    """The start of a command. Meson is the pinned one, because an older one may not know zig's linker."""
     return ['env', *(f'-u{name}' for name in sorted(IGNORED)), 'PYTHONDONTWRITEBYTECODE=1', f'PYTHONPATH={fetch("meson")}',
             f'PATH={os.pathsep.join([str(build_tools.BIN), *os.get_exec_path()])}']
 

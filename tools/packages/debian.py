@@ -39,7 +39,7 @@ def dependencies(binaries: list[Path], work: Path) -> list[str]:
     command: list[str | Path] = ['dpkg-shlibdeps', f'-l{system}', f'--warnings={MISSING_SYMBOLS}', '-O', *binaries]
     found = subprocess.run(command, cwd=work, capture_output=True, text=True, check=False)
     if found.returncode != 0 or found.stderr:
-        sys.exit(f"{found.stderr}package: Debian's libraries do not suffice for this build; delete build-release, and set CC=/usr/bin/gcc CXX=/usr/bin/g++")
+        sys.exit(f"{found.stderr}package: Debian's libraries do not suffice for this build; delete build-release, and set CC=clang-22 CXX=clang++-22")
     return found.stdout.strip().partition('=')[2].split(', ')
 
 
@@ -91,7 +91,7 @@ def build(compiled: Path, stage: Path, out: Path) -> list[Path]:
         return [
             archive(runtime, out, texts | bundled, Version=version, Section='net',
                     Depends=', '.join([*needs, 'passwd']), Recommends='ca-certificates',
-                    Suggests='python3',
+                    Suggests='python3 (>= 3.15)',
                     Description=f'{SUMMARY}\n The program, its systemd unit, the Python package and the Rust crate.'),
             archive(development, out, texts, Version=version,
                     Section='libdevel', Depends=f'coalition (= {version}), {DEVELOPMENT}' + ', libllhttp-dev' * llhttp,

@@ -33,7 +33,7 @@ Name: {NAME}
 Version: {VERSION}
 Summary: {SUMMARY}
 License: {LICENSES}
-Requires-Python: >=3.11
+Requires-Python: >=3.15
 Provides-Extra: wasm
 Requires-Dist: wasmtime=={WASMTIME}; extra == "wasm"
 """

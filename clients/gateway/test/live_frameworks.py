@@ -21,7 +21,7 @@ import tomllib
 
 from door_bed import Door, WebDoor, example, play_in_society
 from live_bed import PROGRAM, ROOT, ask, run
-from stock import node_modules, outside, require_node
+from stock import node_modules, outside
 from tap import PATIENCE, Missing, note, until
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -46,7 +46,6 @@ def scripted(bed, environment, *arguments, **env):
 
 def node(bed, *arguments, **env):
     node_modules('agents')
-    require_node('this test', 26)
     return run_in(bed, 'node', *arguments, **env)
 
 

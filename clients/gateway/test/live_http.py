@@ -16,7 +16,7 @@ import time
 
 from door_bed import EXAMPLES, LONG, MANDATE, PERSON, WebDoor, example, play_in_society
 from live_bed import PROGRAM, ask, checked, run
-from stock import node_env, node_modules, require_node
+from stock import node_env, node_modules
 from tap import PATIENCE, Missing, note, until
 
 import mosaik
@@ -170,7 +170,6 @@ def stock(bed):
 def stock_cards(bed):
     """the official A2A SDK verifies each signature of every kind of card, and refuses an altered one"""
     env, found = node_env('agents'), []
-    require_node('the A2A SDK', 20)
     for options in (), ('--home', bed.home(mandate='')), ('--home', home := bed.home()):
         with web(bed, *options) as door:
             key, = json.load(door.open('/.well-known/jwks.json'))['keys']

@@ -1,6 +1,6 @@
 """Packs an image in which a living agent can run, from the programs of this machine.
 
-It has busybox, ssh, `coalition`, Debian's Python with this package, and the policies in /app.
+It has busybox, ssh, `coalition`, the Python that runs this script with this package, and the policies in /app.
 """
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tarfile
 from pathlib import Path
 from typing import Iterable, Optional, Sequence
@@ -17,8 +18,7 @@ from typing import Iterable, Optional, Sequence
 import coalition
 from coalition._library import _find, find_program
 
-PYTHON = '/usr/bin/python3'
-UNUSED = re.compile(r'/(test|tests|config-[^/]*|distutils|ensurepip|idlelib|lib2to3|pydoc_data|tkinter|venv)(/|$)')
+UNUSED = re.compile(r'/(test|tests|config-[^/]*|ensurepip|idlelib|pydoc_data|site-packages|tkinter|venv|_test[^/]*|_tkinter[^/]*)(/|$)')
 
 
 def output(*words: object) -> str:
@@ -38,23 +38,25 @@ def as_root(entry: tarfile.TarInfo) -> Optional[tarfile.TarInfo]:
 
 
 def put_libraries(tar: tarfile.TarFile, programs: Iterable[Path]) -> None:
-    """The loader keeps its path. The others go where it looks by default, wherever they were built."""
-    for library in sorted(set(re.findall(r'(/\S+) \(0x', output('ldd', *programs)))):
-        name = Path(library).name
-        tar.add(library, library[1:] if name.startswith('ld-') else 'usr/lib/' + name, filter=as_root)
+    """The loader and the system's libraries keep their paths. The others go where it looks last, wherever they were built.
+    So a Python with its own OpenSSL finds that beside it, and ssh finds the system's."""
+    libraries = sorted(set(map(Path, re.findall(r'(/\S+) \(0x', output('ldd', *programs)))))
+    system = {library.parent for library in libraries if library.name.startswith(('ld-', 'libc.so'))}
+    places = {library if library.parent in system else Path('/usr/lib', library.name): library for library in libraries}
+    for place, library in places.items():
+        tar.add(library, str(place)[1:], filter=as_root)
 
 
 def pack(path: Path, files: dict[str, Path], requesters: Sequence[str] = ()) -> None:
     """files: more to put in, by their paths in the image. requesters: who may rent it as a measured guest."""
-    stdlib = Path(output(PYTHON, '-c', 'import os; print(os.path.dirname(os.__file__))').strip())
-    programs = {'bin/busybox': found('busybox'), 'usr/bin/ssh': found('ssh'), 'usr/bin/python3': found(PYTHON),
-                'usr/bin/coalition': found(find_program()),
-                'usr/lib/python3/dist-packages/coalition/libmosaik_ffi.so': Path(_find())}
+    stdlib = Path(sysconfig.get_path('stdlib')).resolve()
+    modules = f'usr/{sys.platlibdir}/{stdlib.name}'  # Python looks for them above its own folder
+    programs = {'bin/busybox': found('busybox'), 'usr/bin/ssh': found('ssh'), 'usr/bin/python3': Path(sys.executable).resolve(),
+                'usr/bin/coalition': found(find_program()), f'{modules}/coalition/libmosaik_ffi.so': Path(_find())}
     with tarfile.open(path, 'w', format=tarfile.GNU_FORMAT, dereference=True) as tar:
-        for name, source in {str(stdlib)[1:]: stdlib, 'usr/lib/python3/dist-packages/coalition': Path(coalition.__path__[0]),
-                             **programs, **files}.items():
+        for name, source in {modules: stdlib, f'{modules}/coalition': Path(coalition.__path__[0]), **programs, **files}.items():
             tar.add(source, name, filter=as_root)
-        put_libraries(tar, [*programs.values(), *stdlib.glob('lib-dynload/*.so')])
+        put_libraries(tar, [*programs.values(), *(file for file in stdlib.glob('lib-dynload/*.so') if not UNUSED.search('/' + file.name))])
         for applet in set(output(programs['bin/busybox'], '--list').split()) - {'busybox'}:
             link = tarfile.TarInfo('bin/' + applet)
             link.type, link.linkname = tarfile.SYMTYPE, 'busybox'

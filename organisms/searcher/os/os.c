@@ -58,7 +58,7 @@ int searcher_os_practise(struct mk_fault *reterr)
         setenv("COALITION", program, /* overwrite= */ true);
         execlp("python3", "python3", script, (char *)NULL);
         return mk_fault(reterr, MK_ENOTFOUND,
-                        "cannot start python3 (%s); install Python 3.11 or later", strerror(errno));
+                        "cannot start python3 (%s); install Python 3.15 or later", strerror(errno));
     }
     return mk_fault(reterr, MK_ENOTFOUND,
                     "this installation lacks share/coalition/" PRACTICE_SCRIPT

@@ -256,7 +256,7 @@ int check_organism(int argc, char **argv)
          "Start at this revision, as its WebAssembly module does (default: 0)",
          .number = &x.from_revision, .max = UINT16_MAX},
         {"python", 0, "VERSION",
-         "Compare only with this Python, such as 3.12 or a path; may be repeated (default: all "
+         "Compare only with this Python, such as 3.15 or a path; may be repeated (default: all "
          "that are installed)",
          .text = x.pythons.chosen, .count = &x.pythons.n_chosen, .max = CHECKER_PYTHONS_MAX},
         {"verbose", 0, NULL, "Print each step, its result, and what a WebAssembly module prints",

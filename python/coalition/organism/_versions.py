@@ -18,7 +18,7 @@ from typing import Any, Iterator, NamedTuple, Optional
 
 _SCRIPT = 'COALITION_PYTHON_VERSIONS'  # also in programs/coalition/determinism/pythons.c
 _PATHS = 'COALITION_PYTHON_PATHS'
-_OLDEST = 3, 11
+_OLDEST = 3, 15
 _PROBE_S = 20
 _PROBE = '''import sys
 try:
