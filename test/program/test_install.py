@@ -36,8 +36,8 @@ def headers(folder):
     assert {'ffi.h', 'datum.h', 'price_feed.h', 'twins.h'} <= set(map(os.path.basename, names)), names
     for n, name in enumerate(names):
         frame.write(folder, f'{n}.c', f'#include "{name}"\n')
-    must(*CC, '-std=c17', '-Wall', '-Wc11-c23-compat', '-Werror', '-fsyntax-only', *flags('--cflags'),
-         *os.listdir(folder), cwd=folder)
+    must(*CC, '-std=c17', '-Wall', '-Wc11-c23-compat', '-Wno-unknown-warning-option', '-Werror', '-fsyntax-only',
+         *flags('--cflags'), *os.listdir(folder), cwd=folder)
     careless = frame.write(folder, 'careless.c', '#include <mosaik/bytes.h>\nvoid f(char *p) { mk_unhex(p, 1, p, 2); }\n')
     must(*CC, '-std=c23', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'), careless, cwd=folder)
     checked = subprocess.run([*CC, '-std=c23', '-DMK_CHECK_RESULTS', '-Werror', '-fsyntax-only', *flags('--cflags'), careless],
