@@ -1,4 +1,4 @@
-/* Written by tools/contracts from tokens.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from tokens.sol with solc 0.8.39; do not edit.
  * Settings and source: 86a1cb0f2bbdb73362abb8da121e9c368c5c6a4ea8a066362d5e22bba8f5be7e */
 #define POOL_BYTECODE \
     "60c060405234801561000f575f5ffd5b5060405161078c38038061078c83398101604081905261002e916100" \

@@ -1,4 +1,4 @@
-/* Written by tools/contracts from anchors.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from anchors.sol with solc 0.8.39; do not edit.
  * Settings and source: 7111a8692485bac328a9778a562b412cbf3a02e640233cdd1c7a9b30df50f58c */
 #define CHRONICLE_ANCHORS_BYTECODE \
     "60a060405233608052348015610013575f5ffd5b5060405161086b38038061086b8339810160408190526100" \

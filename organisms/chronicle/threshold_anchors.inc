@@ -1,4 +1,4 @@
-/* Written by tools/contracts from threshold_anchors.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from threshold_anchors.sol with solc 0.8.39; do not edit.
  * Settings and source: 0e1f20197bf595addcd9d020c6038872b89511cc0ddd164f3bae79054eca5b73 */
 #define CHRONICLE_THRESHOLD_ANCHORS_BYTECODE \
     "60a060405234801561000f575f5ffd5b5060405161123238038061123283398101604081905261002e916102" \

@@ -1,4 +1,4 @@
-/* Written by tools/contracts from rail.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from rail.sol with solc 0.8.39; do not edit.
  * Settings and source: 49453ab24f79afab0d7f5ea328fe298aa46027a1a0c47e82ee551133bafe1732 */
 #define COMPUTE_RAIL_BYTECODE \
     "60c060405234801561000f575f5ffd5b5060405161156e38038061156e83398101604081905261002e916101" \

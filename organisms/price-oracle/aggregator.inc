@@ -1,4 +1,4 @@
-/* Written by tools/contracts from aggregator.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from aggregator.sol with solc 0.8.39; do not edit.
  * Settings and source: 9183f2f3ae9eeaf2e6e43f5e0d6ab6e2e600e52108d8fab460ca927d2b504f6c */
 #define TICK_AGGREGATOR_BYTECODE \
     "610100604052348015610010575f5ffd5b506040516112e53803806112e583398101604081905261002f9161" \

@@ -1,4 +1,4 @@
-/* Written by tools/contracts from contracts.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from contracts.sol with solc 0.8.39; do not edit.
  * Settings and source: 506da85349ec5122bd320eb005456fb7e29173213f31b21f9219e09d54bc698e */
 #define ARBITRAGE_BYTECODE \
     "60c060405233608052348015610013575f5ffd5b50604051610cf5380380610cf58339810160408190526100" \

@@ -1,4 +1,4 @@
-/* Written by tools/contracts from escrow.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from escrow.sol with solc 0.8.39; do not edit.
  * Settings and source: ea7ccb2dcd515c4670ea086243d4980c969384612085de5dba4b10ae2ede09d6 */
 #define LATTICE_ESCROW_BYTECODE \
     "60c060405234801561000f575f5ffd5b5060405161136b38038061136b83398101604081905261002e916101" \

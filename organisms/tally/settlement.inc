@@ -1,4 +1,4 @@
-/* Written by tools/contracts from settlement.sol with solc 0.8.37; do not edit.
+/* Written by tools/contracts from settlement.sol with solc 0.8.39; do not edit.
  * Settings and source: af5d96db748a987beb3ce2474b118d70ee77fcb3a1241ade008528d8952ccf5c */
 #define LATTICE_SETTLEMENT_BYTECODE \
     "60a060405234801561000f575f5ffd5b5060405161125338038061125383398101604081905261002e916101" \
