@@ -80,12 +80,12 @@ def only_the_product(folder):
 
 
 def isolated(folder):
-    """the build's scripts find the modules beside them, although pipx sets PYTHONSAFEPATH"""
+    """the build's scripts find the modules beside them, although pipx sets PYTHONSAFEPATH, and their pip does not find our backend"""
     tree = small_copy(folder, 'tree')
     shutil.copy(Path(ROOT, 'tools/deps'), tree / 'tools/deps')
     with open(tree / 'tools/build', 'a') as script:
-        script.write(f'\n"{sys.executable}" "{tree}/tools/deps" --help')
-    p = hook(tree, 'build_wheel', folder, PYTHONSAFEPATH='1')
+        script.write(f'\n"{sys.executable}" "{tree}/tools/deps" --help && [ -z "$_PYPROJECT_HOOKS_BACKEND_PATH" ]')
+    p = hook(tree, 'build_wheel', folder, PYTHONSAFEPATH='1', _PYPROJECT_HOOKS_BACKEND_PATH=f'{tree}/tools')
     assert p.returncode == 0, p
 
 

@@ -37,7 +37,9 @@ def compiled() -> Path:
     require(os.environ.get('CC') or 'cc', os.environ.get('CXX') or 'c++')
     progress.show('building from source, which takes several minutes the first time')
     # pip's isolation would hide meson's own modules from meson, and pipx's would hide those beside our scripts.
-    env = {k: v for k, v in os.environ.items() if k not in ('PYTHONPATH', 'PYTHONNOUSERSITE', 'PYTHONSAFEPATH')}
+    # The variables of its hooks would send the pip that downloads a pinned source to this backend.
+    env = {k: v for k, v in os.environ.items() if k not in ('PYTHONPATH', 'PYTHONNOUSERSITE', 'PYTHONSAFEPATH') and
+           not k.startswith(('_PYPROJECT_HOOKS_', 'PEP517_', 'PIP_BUILD_TRACKER'))}
     env['PATH'] = os.pathsep.join([str(own_python()), *os.get_exec_path()])
     # Never through sudo, because pip hides what a build does. If it fails, the pinned sources remain.
     # The source archive has them all.
