@@ -81,6 +81,9 @@ def recipe(tree: Path, target: Target) -> Recipe:
     found = Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))
     found.units.pop('/dev/null', None)  # a probe of the assembler
     found.units['crypto/o_str.c'].append('-U_GNU_SOURCE')  # or it expects glibc's strerror_r on every system
+    if target.cpu == 'x86_64':  # zig cannot compile the AVX-512 code for AES-CBC, a mode that we hardly use
+        header = 'include/crypto/aes_platform.h'
+        found.generated[header] = (tree / header).read_text('utf-8').replace('VAES_CBC_ELIGIBLE 1', 'VAES_CBC_ELIGIBLE 0')
     if target.system == 'darwin':  # zig lacks CommonCrypto's headers, so the seed comes from /dev/urandom
         for flags in found.units.values():
             flags.append('-DOPENSSL_NO_APPLE_CRYPTO_RANDOM')
