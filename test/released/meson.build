@@ -14,6 +14,7 @@ if sanitizer == 'none' # they compile and load the libraries without sanitizers
 endif
 test('released_upgrade_simplex', python, args: [apart, files('test_upgrade_simplex.py'), coalition_exe, fault_disk],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+subdir('2ab77541c')
 
 # Rolling upgrades. They build the last release from git, which takes minutes.
 foreach name, more : {'upgrade': [], 'upgrade_far': [wire], 'upgrade_hosts': []}
