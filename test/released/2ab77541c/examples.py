@@ -67,10 +67,6 @@ def need(*tools):
         raise Missing(f'needs {" and ".join(missing)}')
 
 
-def run_installed(name, **variables):
-    run(name, program=installation.only('bin/coalition'), **variables)
-
-
 def run_c(name):
     """The installation is not at the prefix that it was configured for."""
     need('cc', 'make', 'pkg-config')
@@ -79,7 +75,8 @@ def run_c(name):
     for file in installed.parent.iterdir():
         lines = file.read_text(encoding='utf-8').splitlines(True)
         (folder / file.name).write_text(''.join(f'prefix={installation.prefix()}\n' if line.startswith('prefix=') else line for line in lines))
-    run_installed(name, PKG_CONFIG_PATH=os.pathsep.join(filter(None, (str(folder), os.environ.get('PKG_CONFIG_PATH')))))
+    path = os.pathsep.join(filter(None, (str(folder), os.environ.get('PKG_CONFIG_PATH'))))
+    run(name, program=installation.only('bin/coalition'), PKG_CONFIG_PATH=path)
 
 
 def poll():
@@ -166,8 +163,13 @@ def rust():
     if apart.leave():  # only now, because that needed crates.io
         apart.loopback_up()
     homes = {f'{tool.upper()}_HOME': os.environ.get(f'{tool.upper()}_HOME', str(Path.home() / f'.{tool}')) for tool in ('cargo', 'rustup')}
-    for name in 'rust', 'organism-rust':
-        run_installed(name, SOURCE=installation.only('share/coalition'), CARGO_NET_OFFLINE='true', CARGO_PROFILE_DEV_DEBUG='false', **homes)
+    target = Path(os.environ.get('CARGO_TARGET_DIR') or f'{SCRATCH.name}/target')
+    options = {'program': installation.only('bin/coalition'), 'SOURCE': installation.only('share/coalition'), 'CARGO_TARGET_DIR': str(target),
+               'CARGO_NET_OFFLINE': 'true', 'CARGO_PROFILE_DEV_DEBUG': 'false', **homes}
+    with example('organism-rust', **options) as (here, follow):
+        (here.parent / 'pledges/target').symlink_to(target)  # where `coalition` looks for the project's program
+        follow('page.md')
+    run('rust', **options)
 
 
 CASES = {case.__name__: case for case in (poll, integrate, reference, bank, team, python, c, services, javascript, go, typescript, rust)}
