@@ -6,6 +6,7 @@
 
 #if !OPENSSL_VERSION_PREREQ(4, 1)
 #define ASN1_STRING_get_length(s) ((size_t)ASN1_STRING_length(s))
+#define ASN1_STRING_set1_data(s, data, n) ASN1_STRING_set(s, data, (int)(n))
 #endif
 
 #endif

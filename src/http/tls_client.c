@@ -89,6 +89,15 @@ static SSL_CTX *tls_context(int oldest_version)
     return ctx;
 }
 
+static bool tls_has_roots(SSL_CTX *ctx)
+{
+    STACK_OF(X509) *roots = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(ctx));
+    const bool found = sk_X509_num(roots) > 0;
+
+    sk_X509_pop_free(roots, X509_free);
+    return found;
+}
+
 /* An OpenSSL that came in a wheel looks for roots where the system that built it had them. */
 static void tls_add_distribution_roots(SSL_CTX *ctx)
 {
@@ -102,7 +111,7 @@ static void tls_add_distribution_roots(SSL_CTX *ctx)
 
     if (getenv("SSL_CERT_FILE") != NULL || /* tidy: ok, OpenSSL reads both: the user's choice */
         getenv("SSL_CERT_DIR") != NULL ||  /* tidy: ok, the same */
-        sk_X509_OBJECT_num(X509_STORE_get0_objects(SSL_CTX_get_cert_store(ctx))) > 0)
+        tls_has_roots(ctx))
         return;
     for (size_t i = 0; i < MK_COUNT(bundles); i++) {
         if (SSL_CTX_load_verify_file(ctx, bundles[i]) == 1)

@@ -276,7 +276,8 @@ static void compare_certificate(struct mk_bytes der)
     const uint8_t *p = der.p;
     X509 *x = d2i_X509(NULL, &p, (long)der.n);
     struct x509_cert c;
-    struct mk_bytes serial;
+    struct mk_bytes serial, common;
+    const X509_NAME *subject;
     uint8_t point[65];
     char name[64];
     size_t n;
@@ -288,8 +289,11 @@ static void compare_certificate(struct mk_bytes der)
     assert_memory_equal(c.serial.p + (c.serial.p[0] == 0), serial.p, serial.n);
     EVP_PKEY_get_octet_string_param(X509_get0_pubkey(x), "pub", point, sizeof point, &n);
     assert_memory_equal(c.key, point + 1, 64);
-    X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, (char *)point, 64);
-    assert_string_equal(mk_x509_common_name(c.subject, name), (char *)point);
+    subject = X509_get_subject_name(x);
+    common = mk_der_bytes(X509_NAME_ENTRY_get_data(
+        X509_NAME_get_entry(subject, X509_NAME_get_index_by_NID(subject, NID_commonName, -1))));
+    assert_int_equal(strlen(mk_x509_common_name(c.subject, name)), common.n);
+    assert_memory_equal(name, common.p, common.n);
     assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), (time_t)c.not_before), 0);
     assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notAfter(x), (time_t)c.not_after), 0);
     assert_int_equal(c.is_ca, X509_check_ca(x) == 1);
@@ -331,15 +335,15 @@ static void test_real_lists(void **state)
         revoked = X509_CRL_get_REVOKED(crl);
         assert_int_equal(sk_X509_REVOKED_num(revoked) > 0, i == 0);
         for (int k = 0; k < sk_X509_REVOKED_num(revoked); k++) {
-            const ASN1_INTEGER *s =
-                X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(revoked, k));
+            const struct mk_bytes s =
+                mk_der_bytes(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(revoked, k)));
             uint8_t serial[32] = {0};
-            bool pad = s->data[0] >= 0x80;
+            bool pad = s.p[0] >= 0x80;
 
-            memcpy(serial + pad, s->data, (size_t)s->length);
-            assert_true(mk_x509_crl_lists(&ours, MK_BYTES(serial, (size_t)s->length + pad)));
-            serial[s->length - 1] ^= 0xff;
-            assert_false(mk_x509_crl_lists(&ours, MK_BYTES(serial, (size_t)s->length + pad)));
+            memcpy(serial + pad, s.p, s.n);
+            assert_true(mk_x509_crl_lists(&ours, MK_BYTES(serial, s.n + pad)));
+            serial[s.n - 1] ^= 0xff;
+            assert_false(mk_x509_crl_lists(&ours, MK_BYTES(serial, s.n + pad)));
         }
         mk_x509_crl_done(&ours);
         X509_CRL_free(crl);

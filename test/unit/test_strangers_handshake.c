@@ -1,6 +1,7 @@
 /* test_strangers_handshake.c - bad hellos, foreign TLS and competing links are refused with
  * their reason. */
 #include "strangers_bed.h"
+#include "crypto/openssl_names.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -247,7 +248,7 @@ static void odd_alter_signature(X509 *x, enum odd_tls odd)
         X509_ALGOR_set0((X509_ALGOR *)algorithm, OBJ_nid2obj(NID_ED448), V_ASN1_UNDEF, NULL);
     if (odd == ODD_PADDED) {
         memcpy(padded, ASN1_STRING_get0_data(signature), sizeof padded - 1);
-        ASN1_STRING_set((ASN1_BIT_STRING *)signature, padded, sizeof padded);
+        ASN1_STRING_set1_data((ASN1_BIT_STRING *)signature, padded, sizeof padded);
     }
 }
 
