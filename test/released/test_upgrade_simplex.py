@@ -7,7 +7,8 @@ The committee is `raft` of awkward.tar.gz. A client writes throughout. A step of
 """
 import contextlib
 import itertools
-import subprocess
+import os
+import shutil
 import sys
 import tempfile
 import threading
@@ -44,13 +45,15 @@ def committee() -> Iterator[tuple[StoredOwners, dict[str, FaultDisk]]]:
 
 
 def copy_durably(source: Path, target: Path) -> None:
-    for path in source.iterdir():
-        if path.is_dir():
-            (target / path.name).mkdir()
+    if source.is_dir():
+        target.mkdir(exist_ok=True)
+        for path in source.iterdir():
             copy_durably(path, target / path.name)
-        else:
-            subprocess.run(['dd', f'if={path}', f'of={target / path.name}', 'bs=128K', 'conv=fsync', 'status=none'], check=True)
-    subprocess.run(['sync', target], check=True)
+    else:
+        target.write_bytes(source.read_bytes())
+    shutil.copymode(source, target)
+    os.fsync(descriptor := os.open(target, os.O_RDONLY))
+    os.close(descriptor)
 
 
 class Writer(threading.Thread):
