@@ -4,12 +4,12 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import fcntl
-import importlib
 import json
 import os
 import pathlib
 import secrets
 import time
+lazy import sqlite3  # an agent without a rail does not need it
 from typing import Any, Optional, Sequence
 
 from ._library import fail
@@ -54,7 +54,6 @@ class Entry:
 class Ledger:
     def __init__(self, home: pathlib.Path) -> None:
         self.path = home / FILE
-        self._sqlite = importlib.import_module('sqlite3')  # which an agent without a rail does not need
         if not self.path.exists():
             self.path.touch(0o600)
         self._is_ready = False
@@ -62,11 +61,11 @@ class Ledger:
     def run(self, statement: str, *values: Any) -> list[Any]:
         """No connection stays open, so the file can be copied, and the process can fork."""
         try:
-            with contextlib.closing(self._sqlite.connect(self.path, _BUSY_S, isolation_level=None)) as db:
+            with contextlib.closing(sqlite3.connect(self.path, timeout=_BUSY_S, isolation_level=None)) as db:
                 db.executescript('PRAGMA synchronous = EXTRA; PRAGMA fullfsync = ON;' + ('' if self._is_ready else _SCHEMA))
                 self._is_ready = True
                 return list(db.execute(statement, values))
-        except self._sqlite.Error as e:
+        except sqlite3.Error as e:
             raise fail(_REFUSED, f'{self.path}: {e}; check the disk, or restore the HOME from a backup') from None
 
     def select(self, condition: str, *values: Any) -> list[Entry]:

@@ -88,7 +88,7 @@ class Economy(Lab):
             file.write(f'{LIFE}grant    = "{self.grant_s}s"\n')
         Path('packer/workload.toml').write_text(WORKLOAD.format('packer', image))
         Path('packer/move.toml').write_text(f'{MOVE}lead = "{self.grant_s // 2}s"\nboot = "{self.grant_s // 2 - 1}s"\n')
-        until(lambda: len(self.listed('providers')) == len(RENTS), "the providers' cards")
+        until(self.has_providers, "the providers' cards")
 
     def start_agent(self) -> None:
         self.agent = self.start('packer.log', sys.executable, self.app['packer.py'], 'coalition.json', 'packer')
@@ -97,6 +97,10 @@ class Economy(Lab):
 
     def listed(self, what: str) -> list[Any]:
         return list(map(json.loads, output('coalition', 'compute', 'list', 'coalition.json', what, '--json').splitlines()))
+
+    def has_providers(self) -> bool:
+        self.check()
+        return len(self.listed('providers')) == len(RENTS)
 
     def machines(self, provider: str) -> list[Path]:
         """The agent's folder on each of a provider's machines. A provider can read its sandboxes."""
@@ -224,7 +228,7 @@ def main() -> None:
         tell('Starting a coalition with a board, a chain with a dollar token, and two providers.')
         economy.open()
         economy.set_up()
-        asyncio.run(economy.play())
+        asyncio.run(economy.watch(economy.play()))
 
 
 if __name__ == '__main__':

@@ -5,16 +5,20 @@ runs the judge and the Compute module.
 """
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import ctypes
 import json
 import os
 import subprocess
+import sys
+from collections.abc import Coroutine
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
 HUB = '192.0.2.1'
+LOG_LINES = 30
 NEW_MOUNTS_AND_NETWORK = 0x20000 | 0x40000000
 HUB_NETWORK = f'''
 mount --make-rprivate /; mount -t tmpfs -o mode=755 run /run
@@ -63,12 +67,32 @@ def leave_the_network() -> bool:
 class Lab(contextlib.ExitStack):
     """Works in the current folder, after leave_the_network(). All that it started ends with it."""
 
+    def __init__(self) -> None:
+        super().__init__()
+        self.logged: dict[str, subprocess.Popen[bytes]] = {}
+
+    def check(self) -> None:
+        """Ends the story if a process has failed, since whatever it waits for would never come."""
+        for log, process in self.logged.items():
+            if process.poll():
+                lines = Path(log).read_text(errors='replace').splitlines()[-LOG_LINES:]
+                sys.exit('\n  '.join([f'A process has ended with status {process.returncode}. Its {log} ends with:', *lines]))
+
+    async def watch(self, story: Coroutine[Any, Any, None]) -> None:
+        """Plays the story, unless a process fails first."""
+        task = asyncio.create_task(story)
+        while not (await asyncio.wait([task], timeout=0.2))[0]:
+            self.check()
+        await task
+
     def start(self, log: str | None, *words: object) -> subprocess.Popen[bytes]:
         out = self.enter_context(open(log, 'ab')) if log else None
         process = subprocess.Popen(list(map(str, words)), stdin=subprocess.DEVNULL, stdout=out, stderr=out,
                                    start_new_session=True)
         self.callback(process.wait)
         self.callback(process.terminate)
+        if log:
+            self.logged[log] = process
         return process
 
     def host(self, address: str) -> str:

@@ -15,5 +15,5 @@ def lacks():
         return str(why)
 
 
-def play(economy, case):
-    main(economy, [case], lacks)
+def play(economy, *cases):
+    main(economy, cases, lacks)

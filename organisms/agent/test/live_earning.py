@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import re
 import sys
+from unittest import TestCase
 
 from earning_bed import EXAMPLE, Economy, play
 from tap import PATIENCE
@@ -34,7 +35,14 @@ def renews(economy):
     economy.open()
     economy.set_up()
     with contextlib.redirect_stdout(sys.stderr):
-        asyncio.run(story(economy))
+        asyncio.run(economy.watch(story(economy)))
 
 
-play(Economy(grant_s=3600), renews)
+def shows_a_failure(economy):
+    """a process that fails ends the story at once, with its log"""
+    economy.start('broken.log', sys.executable, '-c', 'raise TypeError("the cause")')
+    with TestCase().assertRaisesRegex(SystemExit, r'(?s)status 1\. Its broken\.log ends with.*TypeError: the cause'):
+        asyncio.run(economy.watch(asyncio.sleep(PATIENCE)))
+
+
+play(Economy(grant_s=3600), renews, shows_a_failure)
