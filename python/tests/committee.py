@@ -4,6 +4,7 @@ import queue
 import sys
 import threading
 import time
+from pathlib import Path
 
 import mosaik
 
@@ -11,6 +12,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(HERE)), 'harness'))
 from tap import NEVER, PATIENCE, free_port  # noqa: E402, F401 (tests take NEVER from here)
 
+MYPY = Path(HERE).parents[1] / 'build-deps/outside/linters/bin/mypy'
 SURFACES = {
     'words': ('map', mosaik.codec.STR, mosaik.codec.STR),
     'jobs': ('vec', mosaik.codec.STR, None),

@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 
 from clients_bed import ENVIRONMENT, PACKAGE
-from committee import PATIENCE, free_port, until
+from committee import MYPY, PATIENCE, free_port, until
 import clocks
 import program
 
@@ -420,10 +420,10 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
     def test_a_typed_program_runs(self):
         subprocess.run([sys.executable, '-c', RIGHT], env=dict(os.environ, PYTHONPATH=f'site:{PACKAGE}'), check=True, timeout=4 * PATIENCE)
 
-    @unittest.skipUnless(shutil.which('mypy'), 'mypy is not installed')
+    @unittest.skipUnless(MYPY.exists(), 'mypy is not installed (make lint)')
     def test_mypy_finds_each_mistake(self):
         Path('client.py').write_text(RIGHT + '\n'.join(WRONG))
-        said = subprocess.run(['mypy', '--strict', '--follow-imports=silent', '--cache-dir', os.devnull, 'client.py', 'site/birds_stubs.pyi'],
+        said = subprocess.run([MYPY, '--strict', '--follow-imports=silent', '--cache-dir', os.devnull, 'client.py', 'site/birds_stubs.pyi'],
                               env=dict(os.environ, MYPYPATH=PACKAGE), capture_output=True, text=True).stdout
         places = {line.partition(': error')[0] for line in said.splitlines() if ': error' in line}
         self.assertEqual(places, {f'client.py:{len(RIGHT.splitlines()) + 1 + i}' for i in range(len(WRONG))}, said)

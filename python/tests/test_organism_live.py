@@ -13,7 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from committee import PATIENCE, until
+from committee import MYPY, PATIENCE, until
 import program
 from tap import free_ports
 
@@ -23,7 +23,8 @@ from coalition.market import Market
 ROOT = Path(program.ROOT)
 STOCK = program.PROGRAM
 PAGE = (ROOT / 'docs/reference/python-organisms.md').read_text()
-LISTINGS = dict(zip(['poll', 'sensor', 'peak', 'test_poll'], re.findall(r'```python\n(.*?)```', PAGE, re.S)))
+LISTINGS = {name: next(text for text in re.findall(r'```python\n(.*?)```', PAGE, re.S) if mark in text)
+            for name, mark in (('poll', 'class Poll('), ('sensor', 'class Sensor('), ('peak', 'class Peak('), ('test_poll', 'Replica(Poll)'))}
 POLL_TOML, = re.findall(r'```toml\n(.*?)```', PAGE, re.S)
 
 
@@ -215,12 +216,12 @@ class Tools(Project):
         for name in 'queue', 'threading', 'lambda', 'coalition', 'stream':
             self.assertIn('cannot be named', self.new_project(name, status=2))
 
-    @unittest.skipUnless(shutil.which('mypy'), 'mypy is not installed')
+    @unittest.skipUnless(MYPY.exists(), 'mypy is not installed (make lint)')
     def test_mypy_accepts_an_author_s_code_and_finds_its_mistakes(self):
         self.new_project('vote-board')
         self.script('wrong', self.poll_with('self.votes[option] = "1"\n        Replica(Poll).client().vote(1)',
                                             'from coalition.organism import Replica\n'))
-        said = self.run_command('mypy', '--strict', '--cache-dir', os.devnull, *Path().glob('**/*.py'), status=1,
+        said = self.run_command(MYPY, '--strict', '--cache-dir', os.devnull, *Path().glob('**/*.py'), status=1,
                                 env={**os.environ, 'LD_PRELOAD': ''})
         self.assertEqual(re.findall(r'^(\S+):\d+: error', said, re.M), ['wrong.py'] * 2, said)
 

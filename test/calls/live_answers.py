@@ -67,11 +67,16 @@ def found(h: FourHosts, *, tolerates_liars: bool) -> None:
     until(lambda: call('open', *OPERATOR).status == 0, 'the first command')
 
 
+def warnings(h: FourHosts, host: str) -> list[str]:
+    """Without the true one of the liar's edited program, which comes once the hosts have compared theirs."""
+    return [f['what'] for f in h.findings(host) if 'different programs' not in f['what']]
+
+
 def founded(h: FourHosts) -> None:
-    """four owners found a bank with majority trust, and `doctor` has no warning"""
+    """four owners found a bank with majority trust, and `doctor` warns at most of the edited program"""
     need_python_library()
     found(h, tolerates_liars=True)
-    assert not h.findings('north')
+    assert not (found_too := warnings(h, 'north')), found_too
 
 
 def outvoted(h: FourHosts) -> None:
@@ -102,7 +107,7 @@ def reported(h: FourHosts) -> None:
         return shown if any(f['kind'] == 'outvoted-answer' for f in shown) else None
 
     findings = until(confirmed, 'a report')
-    assert [f['kind'] for f in findings] == ['outvoted-answer'], findings
+    assert [f['kind'] for f in findings if 'different programs' not in f['what']] == ['outvoted-answer'], findings
     accusation = 'has signed another answer to a query'
     for words in ('doctor', honest), ('status', honest), ('status', '--node', honest):
         lines = [line for line in must(*words).splitlines() if accusation in line]
@@ -172,7 +177,7 @@ def replaced(h: FourHosts) -> None:
     for host in h.present:
         run('host', 'agree', host, said.rpartition('host agree NODE ')[2].split()[0].strip('`'), *WAIT)
     h.await_health('new')
-    assert not h.findings(h.present[0])
+    assert not warnings(h, h.present[0])
     h.kill(h.present.pop())
     assert answer('balance', IDLE, '--proof', 'later.proof') == CERTIFIED
     verdict = checked('later.proof', trust='first')

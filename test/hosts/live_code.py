@@ -260,7 +260,7 @@ def kept(_):
                            '--key', 'south.key', '-o', 'july', '--grace', '1h', *WAIT)
     for owner in *founders, late:
         said = owner.agrees('rotation')  # three of the five can complete it
-        assert 'keeps the WebAssembly module' in said or (owner not in founders[:3] and 'has followed the quorum' in said), said
+        assert 'keeps the WebAssembly module' in said or (owner not in founders[:3] and re.search('has followed the quorum|has ended', said)), said
     said = rotating.communicate(timeout=3 * PATIENCE)[0]
     assert rotating.returncode == 0, said
     assert east.does('call', 'node', 'poll', 'add', '--key', 'east.key', *WAIT, stderr=subprocess.DEVNULL) == '22\n'

@@ -100,8 +100,8 @@ static void make_keys(struct mk_key *ret, size_t n, uint8_t seed)
 static const struct {
     const char *machine; /* a part of its name */
     uint16_t revision;
-} later_revisions[] = {
-    {"zipnet", 2}, {"atlas", 4}, {"board", 7}, {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
+} later_revisions[] = {{"signer", 3}, {"zipnet", 2},    {"atlas", 4},
+                       {"board", 7},  {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
 
 static void state_if_later(const struct mk_machine *m)
 {

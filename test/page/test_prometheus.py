@@ -13,7 +13,8 @@ from tap import PATIENCE, Unanswered, skip_all, until
 ONLY_FOR_NAMESAKES = {'deployment', 'stable_id'}  # labels
 OF_OTHER_SERVICES = {'Grants per request', 'Age of the last scores'}  # live_served.py has these panels
 OF_OTHER_SERVICES |= {'Missed turns', 'Conflicting signatures'}  # these need Simplex: test/dishonest/live_reports.py
-OF_MAJORITY_TRUST = {'coalition_component_member_failing', 'coalition_component_member_awaited'}  # that test has these too
+# Only committees with majority trust have these, and the tests of test/dishonest read them.
+OF_MAJORITY_TRUST = {f'coalition_component_member_{name}' for name in ('failing', 'awaited', 'floods', 'not_signing', 'slow')}
 
 
 def firing(query):

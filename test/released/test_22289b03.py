@@ -143,7 +143,7 @@ def society():
             return seen
     same('a record of the market', lambda: ask('check', 'clearing', 'lot.json'))
     with opened('run', *SOCIETY, changing=('scores', 'settlements', 'tasks')):
-        same('tasks', lambda: [json.loads(run('board', 'show', 'run', 'board', '--task', task, call, '--json', *WAIT), object_hook=timeless) for task in f['tasks']])
+        same('tasks', lambda: [json.loads(run('board', 'show', 'run', 'board', '--task', task, '--json', *WAIT), object_hook=timeless) for task in f['tasks']])
         with holds('a held task is finished under its old fence, and an open one is claimed'):
             run('board', 'done', 'run', 'board', '--task', f['tasks'][1], '--fence', 1, '--result', 'late', '--key', 'buyer.key', *WAIT)
             assert ask('board', 'claim', 'run', 'board', '--task', f['tasks'][2], '--key', 'buyer.key', *WAIT)['body']

@@ -77,7 +77,7 @@ def board(folder):
 def coalition_up(folder):
     # The archived feed has a silent source.
     node, source = folder / 'run/price-feed.eur-1/node.toml', f'exec:{EXAMPLES / "prices"}'
-    node.write_text(re.sub("exec:[^']*", source, node.read_text()))
+    node.write_text(re.sub('exec:[^\'"]*', source, node.read_text()))
     up = Up(folder, name='run', more=('--with', EXAMPLES / 'price-feed.toml', '--source',
                                       f'price-feed.eur={source}'))
     try:

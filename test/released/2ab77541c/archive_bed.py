@@ -1,7 +1,4 @@
-"""Opens copies of the folders of 2ab77541c.tar.gz, and compares what this build reads with what release 0.7.0 recorded.
-
-MK_RELEASED names another folder that has the archive.
-"""
+"""Opens copies of the folders of 2ab77541c.tar.gz, and compares what this build reads with what release 0.7.0 recorded."""
 import contextlib
 import ctypes
 import functools
@@ -20,7 +17,7 @@ from program import PROGRAM, run
 from tap import PATIENCE, Missing, note, play, until
 
 HERE = Path(__file__).resolve().parent
-ARCHIVE = Path(os.environ.get('MK_RELEASED') or HERE.parent).resolve() / '2ab77541c.tar.gz'
+ARCHIVE = HERE.parent / '2ab77541c.tar.gz'
 HOSTS = 'north', 'south', 'east', 'west'
 WAIT = '--timeout', PATIENCE
 SRV = Path('/srv')
