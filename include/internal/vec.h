@@ -18,6 +18,7 @@
     }
 
 /** Declares an empty vector that is freed when its block is left. */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): it is a declaration */
 #define MK_AUTO_VEC(T, name) MK_AUTO(mk_vec_done) MK_VEC(T) name = {}
 
 /** Appends a copy of an item, which may be one of the same vector. */

@@ -320,6 +320,7 @@ struct board_withholding board_family_stop(struct board_family *f, const struct 
 {
     struct board_family_node *first = withholding_linked(f, parent), *below = NULL;
 
+    MK_ASSERT(first != NULL);
     for (struct board_family_node *x = first; x != NULL && x->step != WITHHOLDING_KNOWN;
          x = x->parent) {
         x->to_decide = below;
@@ -338,6 +339,7 @@ bool board_family_is_stopped(struct board_family *f, const struct mk_id *parent)
 {
     struct board_family_node *first = withholding_linked(f, parent), *below = NULL;
 
+    MK_ASSERT(first != NULL);
     for (struct board_family_node *x = first;
          x != NULL && x->unless_postponed == WITHHOLDING_UNASKED; x = x->parent) {
         x->to_decide = below;

@@ -208,7 +208,8 @@ class Mover:
 
     def is_overdue(self, plan: Json, grant: Json, now: int) -> bool:
         """`boot` counts from the grant, and in a trial again from the first commit and from the report."""
-        return bool(now > plan.get('since', grant['valid_from']) + self.rentals.units(self.settings['boot']))
+        since: int = plan['since'] if 'since' in plan else grant['valid_from']
+        return bool(now > since + self.rentals.units(self.settings['boot']))
 
     async def advance(self, plan: Json, now: int) -> Optional[str]:
         if 'report' in plan and (refusal := await self.conclude(plan, now)):

@@ -113,7 +113,7 @@ class Market:
         """The same for all lots of a key, by default the agent's. Returns their number."""
         command, total = _COMMAND.encode({'WithdrawAll': {'poster': poster or self.bond.agent.peer}}), 0
         while True:
-            count = decode(self.bond.agent, U64, span.execute(self.bond, command, self.timeout).answer)
+            count: int = decode(self.bond.agent, U64, span.execute(self.bond, command, self.timeout).answer)
             total += count
             if count < _WITHDRAWALS_MAX:
                 return total

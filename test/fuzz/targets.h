@@ -19,7 +19,7 @@
  * `make test`: the corpus, made inputs, mutations of both) and fuzz (clang's
  * libFuzzer, in `make nightly`, where the target `datum` stands for all types: its
  * inputs' first two bytes name one). Interesting inputs live in corpus/<target>/,
- * named by their hash; tools/run-tests fuzz adds none by itself. */
+ * named by their hash; the stage `fuzz` adds none by itself. */
 #ifndef FUZZ_TARGETS_H
 #define FUZZ_TARGETS_H
 

@@ -176,7 +176,6 @@ void bed_write(const char *format, ...)
     va_list ap;
 
     va_start(ap, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it overlooks the line above */
     (void)vsnprintf(text, sizeof text, format, ap);
     va_end(ap);
     assert_succeeds(mk_execute_wait(bed_bond(BED_CLIENTS - 1), NULL, TEXT(text), MK_STEP_RELIABLE,

@@ -27,7 +27,7 @@ OLD = {'organisms/a/machine.c': c_file('old'), 'organisms/a/page.js': js_file('o
 
 def tree(files):
     """The files, with the list of a tree that once held OLD, and flags for the C files."""
-    flags = [{'directory': '/', 'file': 'a.c', 'arguments': ['cc', '-std=c17', '-c', 'a.c']}]
+    flags = [{'directory': '/', 'file': 'a.c', 'command': 'cc -std=c23 -c a.c'}]
     return {exempt.LIST: ''.join(exempt.entry(path, exempt.hashes(text.encode())) for path, text in OLD.items()),
             'build/compile_commands.json': json.dumps(flags), **files}
 

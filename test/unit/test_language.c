@@ -158,6 +158,7 @@ static void a_vector_can_push_its_own_item(void **)
 {
     MK_AUTO_VEC(const char *, words);
 
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers */
     MK_VEC_PUSH(&words, "same");
     while (words.n < 100)
         MK_VEC_PUSH(&words, words.v[words.n - 1]);

@@ -35,7 +35,7 @@ def on_page_markdown(markdown: str, **_: Any) -> str:
 
 def on_page_content(html: str, page: Any, config: Any, **_: Any) -> str:
     rendered: render.Rendered = config.extra['rendered'][page.file.src_uri]
-    page.toc = get_toc(rendered.headings)
+    page.toc = get_toc(rendered.headings)  # type: ignore[arg-type]  # MkDocs keeps that type private
     return rendered.html
 
 

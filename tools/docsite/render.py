@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import takewhile
 from typing import Any
 
-import pygments  # type: ignore[import]
+import pygments
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 from pygments import formatters, lexers, util
@@ -45,7 +45,8 @@ def styles() -> str:
     dark = 'screen and (prefers-color-scheme: dark)'
     lines = []
     for media, style in (f'not {dark}', 'default'), (dark, 'github-dark'):
-        lines += [f'@media {media} {{', *formatters.HtmlFormatter(style=style).get_token_style_defs('.sample'), '}']
+        formatter: Any = formatters.HtmlFormatter(style=style)  # its stub has no types for this method
+        lines += [f'@media {media} {{', *formatter.get_token_style_defs('.sample'), '}']
     return '\n'.join(lines) + '\n'
 
 

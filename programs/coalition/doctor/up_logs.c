@@ -28,7 +28,7 @@ static void up_logs_read_older(struct mk_fault *io_failure, const char *path)
     if (log == NULL)
         return;
     if (fseek(log, -TAIL_BYTES, SEEK_END) != 0)
-        rewind(log);
+        (void)fseek(log, 0, SEEK_SET); /* it is shorter */
     while (getline(&line, &size, log) > 0) {
         struct mk_str reason;
 

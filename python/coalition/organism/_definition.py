@@ -187,7 +187,7 @@ class Form:
     """The dataclass of `content` or `settings`, whose fields are keys in a file."""
 
     def __init__(self, cls: Any, path: str) -> None:
-        if not dataclasses.is_dataclass(cls):
+        if not (isinstance(cls, type) and dataclasses.is_dataclass(cls)):
             raise TypeError(f'{path}: it must be a dataclass')
         self.shape, self._path, self._hints = shape_of(cls, path, stored=True), path, hints_of(cls)
         if has_added_fields(self.shape.layout):

@@ -62,7 +62,7 @@ static void voter_news_compare(struct mk_group *g, const struct mk_configuration
                 g, now->servers[i].role == MK_SERVER_VOTER ? MK_COURSE_VOTER : MK_COURSE_LEARNER,
                 &next[i]);
     }
-    for (unsigned i = 0; i < g->voter_news.n_places; i++)
+    for (unsigned i = 0; before != NULL && i < g->voter_news.n_places; i++)
         if (mk_configuration_find(now, before[i].server.id) == NULL)
             voter_news_tell(g, MK_COURSE_REMOVED, &before[i]);
     mk_free(g->voter_news.places);
