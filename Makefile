@@ -3,7 +3,10 @@
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
 #     make test SUBJECT=team    builds and runs only one subject's tests (layers.txt)
+#     make test-failed  repeats only the tests that failed, also in CI or make test-slow
+#     make lint     format, lint, types and includes, with which CI begins
 #     make test-slow   the tutorials, browsers, packages and other slow tests that CI leaves out; also takes SUBJECT
+#     make costs    measures new tests, or those of ONLY, for the table that decides where each runs
 #     make counts   rewrites the table of syncs, messages and signatures that the tests allow for each request
 #     make coverage the tests under gcov: coverage by folder, and the refusals that no test reaches
 #     make interop  tests against outside programs that are slow to build (tools/outside)
@@ -50,7 +53,7 @@ COMPILERS = $(if $(filter-out dist wheel npm client-wasm,$(CHECKED)),$(call comp
 TOO_OLD := $(if $(CHECKED),$(shell tools/check-toolchain python3 $(COMPILERS) 2>&1))
 $(if $(TOO_OLD),$(error $(TOO_OLD)))
 
-.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-tools test-slow coverage interop nightly soak year day counts bench screenshot check format docs clean help
+.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-failed lint lint-tools ci-tools test-tools test-slow costs coverage interop nightly day counts bench screenshot format docs clean help
 
 all: build
 
@@ -171,15 +174,22 @@ practice-market:
 	@$(PLAY) demos/market/practice.py
 
 # .ci/run passes STAGES, and STRICT=1 so that no case is skipped for lack of a tool: docs/development/testing.md.
-# Only the command line sets SUBJECT, so that a variable of that name in the environment hides no test.
+# Only the command line sets SUBJECT and ONLY, so that a variable of that name in the environment hides no test.
 SUBJECT =
+ONLY =
+CHOICE = $(SUBJECT:%=--subject=%) $(if $(ONLY),--only '$(ONLY)')
+# The stock programs from npm that the quick tests use.
+QUICK_SETS = agents chains evm signer
 test:
 	@tools/setup test
-	@# Installing npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
-	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
-	@if command -v npm >/dev/null || [ -n '$(SUBJECT)' ]; then tools/npm try; else \
-		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
-	@tools/run-tests $(SUBJECT:%=--subject=%) $(if $(STRICT),--strict) $(STAGES)
+	@$(if $(STRICT),,tools/npm try $(QUICK_SETS))
+	@tools/run-tests $(CHOICE) $(if $(STRICT),--strict) $(STAGES)
+
+test-failed:
+	@tools/run-tests --failed
+
+lint: lint-tools
+	@tools/run-tests lint
 
 counts:
 	@tools/setup test
@@ -188,15 +198,28 @@ counts:
 	@cp build/counts.txt test/sim/counts.txt
 	@cat test/sim/counts.txt
 
-# Every tool that the slow tests need, so that none of them is skipped.
-test-tools:
-	@tools/setup test frameworks npm format page firefox lint types coverage sandbox go interop spin rust docs
+lint-tools:
+	@tools/setup test npm format lint
+	@tools/npm install lint web club
+	@tools/outside install linters
+
+# Tests have no network, so the browser's client is built once before them, which fetches its compiler and libraries.
+ci-tools: lint-tools
+	@tools/setup page coverage sandbox go interop spin rust
 	@tools/npm install
-	@tools/outside install wasmtime wasmtime-lines zig python-wasm frameworks rust-wasm cryptography
+	@tools/outside install wasmtime zig cryptography
 	@tools/client-wasm build-deps/client
 
+# Every tool that the slow tests need, so that none of them is skipped.
+test-tools: ci-tools
+	@tools/setup frameworks firefox docs
+	@tools/outside install wasmtime-lines python-wasm frameworks rust-wasm
+
 test-slow: test-tools
-	@tools/run-tests $(SUBJECT:%=--subject=%) heavy rust
+	@tools/run-tests $(CHOICE) slow
+
+costs: test-tools
+	@set -f; tools/costs $(ONLY)
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
 coverage:
@@ -218,30 +241,19 @@ interop:
 	@INTEROP_PROGRAMS='$(ONLY)' tools/nightly $(if $(AFRESH),--afresh) interop
 
 # The long stages, in pieces: docs/development/testing.md. A run that stops early (75) says so, and is no error.
-nightly:
-	@tools/setup test format nightly package page sandbox interop
-	@tools/npm try
-	@$(if $(filter histories,$(or $(STAGE),$(STAGES),histories)),tools/outside install porcupine || true)
-	@$(if $(filter operators,$(or $(STAGE),$(STAGES),operators)),tools/outside install wasmtime zig && \
-	    tools/npm install web $(if $(YEAR_CLIENT),,&& tools/client-wasm build-deps/client) || true)
+nightly: test-tools
+	@tools/setup nightly package
+	@tools/outside install porcupine
 	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
-	    $(if $(SHARD),--shard '$(SHARD)') $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
-
-# Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/development/testing.md.
-soak:
-	@tools/setup test
-	@tools/run-tests soak writes
-
-# A year of each service on the simulator's clock: docs/development/testing.md.
-year:
-	@tools/setup test
-	@tools/run-tests year
+	    $(if $(SHARD),--shard '$(SHARD)') $(STAGE) || [ $$? -eq 75 ]
 
 # Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/tutorials/whole-coalition.md.
 day:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done
-	@SOCIETY_SAMPLES=$(abspath build/day.jsonl) tools/run-tests day && python3 -B test/society/growth.py build/day.jsonl
+	@tools/build build -j $(JOBS) $(PRODUCT)
+	@SOCIETY_SAMPLES=$(abspath build/day.jsonl) meson test -C build --no-rebuild --verbose long_day
+	@python3 -B test/society/growth.py build/day.jsonl
 
 # ONLY=NAME,NAME runs only those parts. JSON=1 prints one object a row.
 bench:
@@ -250,11 +262,6 @@ bench:
 	@tools/outside install etcd nats cometbft || true
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire
 	@tools/bench build-release $(if $(ONLY),--only $(ONLY)) $(if $(JSON),--json)
-
-# The static checks alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
-check:
-	@for tool in check-layers check-public check-conformance check-spec check-docs check-messages tidy check-format \
-		check-lint check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
 
 format:
 	@tools/setup format

@@ -4,7 +4,6 @@ organisms_generated = [] # custom targets that write sources
 organisms_headers = []  # to install: 'NAME/NAME.h'
 organisms_tests = {}    # {test: files of a cmocka program}
 organisms_live = {}     # {test: a Python file that speaks TAP}
-organisms_heavy = {}    # the same, run by `make test-slow` instead of `make test`
 organisms_long = {}     # the same, run by `make nightly` alone
 organisms_interop = {} # live tests against the programs of tools/outside: `make interop`
 organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}

@@ -22,22 +22,22 @@ endif
 
 # The Python package, against real members.
 if python_loads_library
-  python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
-  python_heavy = ['organism_indexes.Module', 'groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'copies', 'clients', 'reads.BesideALiar', 'reads.DefaultTrust'] + python_rows
-  foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'organism_indexes.Native', 'organism_logical', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'trust_pins', 'reads.OneHost'] + python_heavy
+  foreach name : ['agent', 'clients', 'command', 'copies', 'crypto', 'examples', 'groups', 'growth', 'layout', 'memory', 'mosaik', 'move',
+                  'organism', 'organism_indexes.Module', 'organism_indexes.Native', 'organism_logical', 'organism_ordered', 'pauses',
+                  'ranges', 'reads.BesideALiar', 'reads.DefaultTrust', 'reads.OneHost', 'rows_auth', 'rows_cells', 'rows_maps',
+                  'rows_sequences', 'rows_sync', 'served', 'signed', 'streams', 'threads', 'transactions', 'trials', 'trust_pins',
+                  'types', 'watch']
     test('python_' + name.replace('.', '_').to_lower(), python, args: [apart, files('tests/run.py'), 'test_' + name],
          depends: [mosaik_ffi, coalition_exe, clock_shift],
-         env: python_env + ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
-         suite: name in python_heavy ? ['live', 'heavy'] : 'live',
-         timeout: 600, priority: 1)
+         env: python_env + ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap', suite: 'live', timeout: 600)
   endforeach
   test('python_reads_sums', python,
        args: [apart, files('tests/run.py'), 'test_reads.BesideALiar.test_paged_sums_are_right_while_transfers_run'],
-       depends: [mosaik_ffi, coalition_exe], env: python_env + ['SUMS=1000'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+       depends: [mosaik_ffi, coalition_exe], env: python_env + ['SUMS=1000'], protocol: 'tap', suite: 'live', timeout: 600)
   foreach name : ['live.Tools', 'live.Members', 'live.Mistakes', 'check.Inputs', 'check.Versions', 'check.Layouts']
     test('python_organism_' + name.split('.')[1].to_lower(), python,
          args: [apart, files('tests/run.py'), 'test_organism_' + name],
          depends: [mosaik_ffi, coalition_exe, counter_exe], env: python_env + ['COUNTER=' + counter_exe.full_path()],
-         protocol: 'tap', suite: ['live', 'heavy'], timeout: 600, priority: 1)
+         protocol: 'tap', suite: 'live', timeout: 600)
   endforeach
 endif

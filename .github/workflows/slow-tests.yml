@@ -32,21 +32,14 @@ jobs:
           - nightly STAGE=tsan
           - nightly STAGE=valgrind
           - nightly STAGE=swarm
-          - nightly STAGE=liveness
-          - nightly STAGE=pairs
-          - nightly STAGE=liars
-          - nightly STAGE=generated
-          - nightly STAGE=histories
-          - nightly STAGE=year
-          - nightly STAGE=caps
-          - nightly STAGE=released
-          - nightly STAGE=differential
-          - nightly STAGE=team
-          - nightly STAGE=operators
-          - nightly STAGE=soak
-          - nightly STAGE=writes SHARD=1/2
-          - nightly STAGE=writes SHARD=2/2
-          - nightly STAGE=package
+          - nightly STAGE=long SHARD=1/8
+          - nightly STAGE=long SHARD=2/8
+          - nightly STAGE=long SHARD=3/8
+          - nightly STAGE=long SHARD=4/8
+          - nightly STAGE=long SHARD=5/8
+          - nightly STAGE=long SHARD=6/8
+          - nightly STAGE=long SHARD=7/8
+          - nightly STAGE=long SHARD=8/8
           - nightly STAGE=fuzz
           - nightly STAGE=repeat
     name: make ${{ matrix.make }}
@@ -57,16 +50,15 @@ jobs:
       DEBIAN_FRONTEND: noninteractive
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/toolchains
-      - run: make test-tools
       - run: make ${{ matrix.make }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ strategy.job-index }}
           path: build*/meson-logs

@@ -1,3 +1,3 @@
 organisms_src += files('attachments.c', 'command.c', 'finding.c', 'posts.c', 'secret.c', 'unsent.c')
-organisms_heavy += {'society_erase': files('test/live_erase.py')}
-organisms_heavy += {'society_erase_attachments': files('test/live_attachments.py')}
+organisms_live += {'society_erase': files('test/live_erase.py')}
+organisms_live += {'society_erase_attachments': files('test/live_attachments.py')}

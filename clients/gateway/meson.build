@@ -19,7 +19,7 @@ organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 't
 organisms_src += files('tools/tasks/absence.c', 'tools/tasks/owner_answers.c')
 organisms_live += {'gateway_owner_answers': files('test/live_owner_answers.py')}
 organisms_src += files('tools/tasks/erase.c', 'tools/tasks/erased.c', 'tools/tasks/redact.c')
-organisms_heavy += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}
+organisms_live += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
   'protocols/mcp.c', 'protocols/mcp_calls.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
   'protocols/stdio.c')
@@ -32,12 +32,12 @@ organisms_src += files('calls/last_copy.c', 'calls/outage.c', 'directory/kept.c'
 organisms_live += {'gateway_offline_reads': files('test/live_offline_reads.py')}
 organisms_src += files('calls/lookups.c', 'tools/tasks/hints.c', 'tools/tasks/short_ids.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
-organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}
+organisms_live += {'gateway_private': files('../../test/page/test_private_messages.py')}
 organisms_src += files('calls/attempts.c', 'tools/changes.c', 'tools/watches.c')
 organisms_src += files('tools/notes.c', 'tools/organism_call.c')
 organisms_src += files('tools/erase_artifacts.c', 'tools/erased_artifacts.c', 'tools/remove_artifact.c')
 organisms_src += files('tools/erase_mail.c', 'tools/erase_notes.c', 'tools/erased_posts.c')
-organisms_heavy += {'gateway_members': files('../../test/page/test_member_marks.py')}
+organisms_live += {'gateway_members': files('../../test/page/test_member_marks.py')}
 organisms_live += {'gateway_notes': files('test/live_notes.py')}
 organisms_tests += {'gateway_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
@@ -49,12 +49,12 @@ organisms_src += files('data/git_urls.c', 'directory/checkout.c', 'directory/def
 organisms_src += files('calls/connection.c', 'calls/moves.c', 'calls/site.c', 'directory/repositories.c', 'protocols/mcp_roots.c',
   'tools/tasks/checkout.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
-organisms_heavy += {'gateway_news': files('test/live_news.py')}
-organisms_heavy += {'gateway_checkouts': files('test/live_checkouts.py')}
-organisms_heavy += {'gateway_workers': files('test/live_workers.py')}
+organisms_live += {'gateway_news': files('test/live_news.py')}
+organisms_live += {'gateway_checkouts': files('test/live_checkouts.py')}
+organisms_live += {'gateway_workers': files('test/live_workers.py')}
 organisms_live += {'gateway_git': files('test/live_git.py')}
 organisms_tests += {'gateway_repository': files('test/test_repository.c')}
-organisms_heavy += {'gateway_share': files('test/live_share.py')}
+organisms_live += {'gateway_share': files('test/live_share.py')}
 organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
@@ -62,8 +62,8 @@ organisms_src += files('tools/page_filter.c', 'tools/page_mail.c', 'tools/page_n
 organisms_src += files('calls/stored.c', 'commands/queue.c', 'directory/queue_files.c', 'tools/queue/admission.c',
   'tools/queue/arrival.c', 'tools/queue/conflicts.c', 'tools/queue/delivery.c',
   'tools/queue/intake.c', 'tools/queue/owner.c', 'tools/queue/report.c')
-organisms_heavy += {'gateway_offline_backlog': files('test/live_offline_backlog.py')}
-organisms_heavy += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue_seeded': files('test/live_queue_seeded.py')}
+organisms_live += {'gateway_offline_backlog': files('test/live_offline_backlog.py')}
+organisms_live += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue_seeded': files('test/live_queue_seeded.py')}
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
@@ -80,13 +80,13 @@ organisms_src += files('protocols/brief.c', 'tools/tasks/aside.c', 'tools/tasks/
 organisms_live += {'gateway_aside': files('test/live_aside.py'), 'gateway_withholding': files('test/live_withholding.py')}
 organisms_live += {'gateway_tasks': files('test/live_tasks.py'), 'gateway_task_edits': files('test/live_task_edits.py')}
 organisms_live += {'gateway_compatibility': files('test/live_compatibility.py')}
-organisms_heavy += {'gateway_reach': files('test/live_reach.py')}
-organisms_heavy += {'gateway_far_claims': files('test/live_far_claims.py')}
-organisms_heavy += {'gateway_retries': files('test/live_retries.py')}
-organisms_heavy += {'gateway_downloads': files('test/live_downloads.py')}
+organisms_live += {'gateway_reach': files('test/live_reach.py')}
+organisms_live += {'gateway_far_claims': files('test/live_far_claims.py')}
+organisms_live += {'gateway_retries': files('test/live_retries.py')}
+organisms_live += {'gateway_downloads': files('test/live_downloads.py')}
 organisms_live += {'gateway_full_disk': files('test/live_full_disk.py')}
-organisms_heavy += {'gateway_frameworks': files('test/live_frameworks.py'), 'gateway_tokens': files('test/live_tokens.py')}
-organisms_heavy += {'gateway_page': files('../../test/page/test_owners.py'),
+organisms_live += {'gateway_frameworks': files('test/live_frameworks.py'), 'gateway_tokens': files('test/live_tokens.py')}
+organisms_live += {'gateway_page': files('../../test/page/test_owners.py'),
                     'gateway_page_backlog': files('../../test/page/test_owner_backlog.py'),
                     'gateway_page_actions': files('../../test/page/test_owner_actions.py')}
 organisms_vectors += files('test/vectors.c')

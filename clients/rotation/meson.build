@@ -12,27 +12,27 @@ organisms_tests += {'rotation_abandoned': files('test/test_abandoned.c', 'test/h
                     'rotation_phases': files('test/test_phases.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
-organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),
+organisms_live += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),
                     'carry_tickets': files('test/live_carry_tickets.py'), 'restore_hosts': files('test/live_restore_hosts.py')}
-organisms_heavy += {'started': files('test/live_started.py'), 'scripts': files('test/live_scripts.py')}
-organisms_heavy += {'additions': files('test/live_additions.py'), 'added_twice': files('test/live_added_twice.py')}
-organisms_heavy += {'added_later': files('test/live_added_later.py'), 'no_quorum': files('test/live_no_quorum.py')}
-organisms_heavy += {'carry_readers': files('test/live_carry_readers.py'), 'other_hosts': files('test/live_other_hosts.py')}
-organisms_heavy += {'absent': files('test/live_absent.py'),
+organisms_live += {'started': files('test/live_started.py'), 'scripts': files('test/live_scripts.py')}
+organisms_live += {'additions': files('test/live_additions.py'), 'added_twice': files('test/live_added_twice.py')}
+organisms_live += {'added_later': files('test/live_added_later.py'), 'no_quorum': files('test/live_no_quorum.py')}
+organisms_live += {'carry_readers': files('test/live_carry_readers.py'), 'other_hosts': files('test/live_other_hosts.py')}
+organisms_live += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
-organisms_heavy += {'carry_settings': files('test/live_carry_settings.py')}
-organisms_heavy += {'new_operator': files('test/live_new_operator.py')}
-organisms_heavy += {'first_handshake': files('test/live_first_handshake.py')}
-organisms_heavy += {'pairs': files('test/live_pairs.py'), 'ten_rotations': files('test/live_ten_rotations.py')}
-organisms_heavy += {'recover': files('test/live_recover.py')}
-organisms_heavy += {'many_retired': files('test/live_many_retired.py')}
-organisms_heavy += {'carry_freed': files('test/live_carry_freed.py'), 'missed_epoch': files('test/live_missed_epoch.py')}
-organisms_heavy += {'present_hosts': files('test/live_present_hosts.py'), 'erased_follower': files('test/live_erased_follower.py')}
-organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}
+organisms_live += {'carry_settings': files('test/live_carry_settings.py')}
+organisms_live += {'new_operator': files('test/live_new_operator.py')}
+organisms_live += {'first_handshake': files('test/live_first_handshake.py')}
+organisms_live += {'pairs': files('test/live_pairs.py'), 'ten_rotations': files('test/live_ten_rotations.py')}
+organisms_live += {'recover': files('test/live_recover.py')}
+organisms_live += {'many_retired': files('test/live_many_retired.py')}
+organisms_live += {'carry_freed': files('test/live_carry_freed.py'), 'missed_epoch': files('test/live_missed_epoch.py')}
+organisms_live += {'present_hosts': files('test/live_present_hosts.py'), 'erased_follower': files('test/live_erased_follower.py')}
+organisms_live += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}
 organisms_live += {'writers': files('test/live_writers.py')}
 organisms_live += {'enrolment_files': files('test/live_enrolment_files.py')}
-organisms_heavy += {'enrolment': files('test/live_enrolment.py')}  # it builds a Python module
-organisms_heavy += {'after_upgrade': files('test/live_after_upgrade.py')}
-organisms_heavy += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}
-organisms_heavy += {'consent': files('test/live_consent.py'), 'detach': files('test/live_detach.py'),
+organisms_live += {'enrolment': files('test/live_enrolment.py')}  # it builds a Python module
+organisms_live += {'after_upgrade': files('test/live_after_upgrade.py')}
+organisms_live += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}
+organisms_live += {'consent': files('test/live_consent.py'), 'detach': files('test/live_detach.py'),
                     'later_hosts': files('test/live_later_hosts.py'), 'withdraw': files('test/live_withdraw.py')}

@@ -7,8 +7,8 @@ organisms_headers += ['broker/broker.h', 'broker/client.h', 'broker/coupon.h', '
   'broker/wallet.h']
 organisms_tests += {'broker': files('test/test_broker.c', '../../lib/span/test/bed.c')}
 organisms_vectors += files('test/smoke_vector.c', 'test/vectors.c')
-organisms_heavy += {'broker_owners': files('test/live_owners.py')}
+organisms_live += {'broker_owners': files('test/live_owners.py')}
 organisms_live += {'broker': files('test/live_broker.py')}
 organisms_long += {'broker_long': files('test/long_broker.py')}
-organisms_heavy += {'broker_endpoint': files('test/live_endpoint.py')}
+organisms_live += {'broker_endpoint': files('test/live_endpoint.py')}
 organisms_interop += {'broker_ollama': files('test/interop_ollama.py')}

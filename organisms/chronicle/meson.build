@@ -16,5 +16,5 @@ organisms_live += {'chronicle_history': files('test/live_history.py')}
 organisms_long += {'chronicle_segment': files('test/long_segment.py')}
 organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}
 organisms_live += {'chronicle_owners': files('test/live_owners.py')}
-organisms_heavy += {'references': files('test/live_references.py')}
+organisms_live += {'references': files('test/live_references.py')}
 organisms_src += files('hosting.c')

@@ -11,6 +11,6 @@ organisms_tests += {'compute': files('test/auction.c', 'test/bed.c', 'test/rules
 organisms_live += {'compute': files('test/live_compute.py'),
                    'compute_provider': files('test/live_provider.py'),
                    'compute_rail': files('test/live_rail.py')}
-organisms_heavy += {'compute_payee': files('test/live_payee.py')}
+organisms_live += {'compute_payee': files('test/live_payee.py')}
 organisms_vectors += files('test/vectors.c')
 organisms_bench += {'compute': files('bench/clearing.c')}

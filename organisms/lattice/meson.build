@@ -9,9 +9,9 @@ organisms_tests += {'lattice_blocks': lattice_beds + files('test/chain.c', 'test
                     'lattice_legs': lattice_beds + files('test/chain.c', 'test/test_legs.c'),
                     'lattice_whole_world': files('test/bed.c', 'test/chain.c', 'test/whole_world.c')}
 organisms_live += {'lattice': files('test/live_lattice.py')}
-organisms_heavy += {'lattice_operators': files('test/live_operators.py')}
+organisms_live += {'lattice_operators': files('test/live_operators.py')}
 organisms_long += {'lattice_boost': files('test/long_boost.py'),
                    'lattice_superchain': files('test/long_superchain.py')}
 organisms_interop += {'lattice_on_geth': files('test/interop_blocks.py')}
-organisms_heavy += {'lattice_hosts': files('test/live_hosts.py'), 'lattice_spoilers': files('test/live_spoilers.py')}
-organisms_heavy += {'lattice_owners': files('test/live_owners.py')}
+organisms_live += {'lattice_hosts': files('test/live_hosts.py'), 'lattice_spoilers': files('test/live_spoilers.py')}
+organisms_live += {'lattice_owners': files('test/live_owners.py')}

@@ -4,4 +4,4 @@ organisms_tests += {'ledger': files('test/test_ledger.c', '../../lib/span/test/b
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'ledger_service': files('test/live_ledger.py')}
 organisms_src += files('hosting.c')
-organisms_heavy += {'ledger_owners': files('test/live_owners.py')}
+organisms_live += {'ledger_owners': files('test/live_owners.py')}

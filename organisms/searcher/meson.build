@@ -11,7 +11,7 @@ organisms_tests += {'searcher': files('test/test_searcher.c', '../../lib/span/te
 organisms_vectors += files('test/vectors.c')
 organisms_bench += {'searcher': files('bench/decide.c')}
 organisms_live += {'searcher_policies': files('test/live_policies.py')}
-organisms_heavy += {'searcher_market': files('test/live_market.py')}
+organisms_live += {'searcher_market': files('test/live_market.py')}
 foreach name : ['faults', 'chain', 'maker', 'life', 'machines', 'reach', 'shuffled', 'legs']
   organisms_long += {'searcher_' + name: files('test/long_' + name + '.py')}
 endforeach

@@ -18,13 +18,13 @@ organisms_src += files('machine/batches.c', 'machine/binding.c', 'machine/ceremo
   'machine/machine.c', 'machine/market.c', 'machine/pages.c', 'machine/signing.c', 'machine/snapshot.c',
   'machine/notices.c', 'machine/speakers.c', 'machine/validators.c')
 organisms_src += files('os/os.c')
-organisms_heavy += {'signer_audit': files('test/live_audit.py')}
+organisms_live += {'signer_audit': files('test/live_audit.py')}
 organisms_tests += {'signer_revision': files('test/test_revision.c')}
 organisms_headers += ['signer/client.h', 'signer/pool.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
-organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
-organisms_heavy += {'signer_hosts': files('test/live_hosts.py')}
-organisms_heavy += {'validator_table': files('test/live_table.py')}
+organisms_live += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
+organisms_live += {'signer_hosts': files('test/live_hosts.py')}
+organisms_live += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
@@ -32,8 +32,8 @@ organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/liv
                                     'test/one_member.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
 organisms_tests += {'signer_interchange': files('test/test_interchange.c')}
-organisms_heavy += {'validator_migration': files('test/live_migration.py')}
+organisms_live += {'validator_migration': files('test/live_migration.py')}
 organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}
-organisms_heavy += {'sealing': files('test/live_sealing.py')}
+organisms_live += {'sealing': files('test/live_sealing.py')}
 organisms_interop += {'sealing_guest': files('test/interop_sealing.py')}

@@ -5,7 +5,7 @@ if python_loads_library
   foreach name : ['live_module', 'live_package', 'live_package_bank', 'live_package_tools']
     test(name, python, args: [apart, files(name + '.py'), coalition_exe, meson.project_build_root() / 'client'],
          env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],
-         depends: dishonest_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 1800)
+         depends: dishonest_ffi, protocol: 'tap', suite: 'live', timeout: 1800)
   endforeach
   test('live_package_live', python, args: [apart, files('live_package_live.py'), coalition_exe, meson.project_build_root() / 'client'],
        env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],

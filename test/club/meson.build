@@ -5,6 +5,6 @@ if sanitizer == 'none'  # their Python loads the library
   test('club_rules', python, args: files('test_rules.py'), env: club_env, depends: mosaik_ffi, protocol: 'tap', suite: 'program')
   foreach name : ['live_club', 'live_club_views']
     test(name, python, args: [apart, files(name + '.py'), coalition_exe, meson.project_build_root() / 'client'],
-         env: club_env, depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 1800)
+         env: club_env, depends: mosaik_ffi, protocol: 'tap', suite: 'live', timeout: 1800)
   endforeach
 endif

@@ -30,11 +30,10 @@ test('scenario_health',
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 300)
 foreach name : ['live_health', 'live_dishonest', 'live_dishonest_sizes', 'live_reports', 'live_stays_on_raft']
   test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
-       env: ['PYTHONPATH=' + root / 'test/page'],
-       suite: ['live', 'heavy'], timeout: 600, priority: 1)
+       env: ['PYTHONPATH=' + root / 'test/page'], suite: 'live', timeout: 600)
 endforeach
 if python_loads_library
   test('live_reports_society', python, args: [apart, files('live_reports_society.py'), coalition_exe, dishonest_exe],
        env: python_env + ['PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'], depends: mosaik_ffi,
-       protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+       protocol: 'tap', suite: 'live', timeout: 600)
 endif

@@ -5,4 +5,4 @@ rich_h = custom_target('rich.h', input: 'good/rich.toml', output: 'rich.h', capt
 print_header = executable('print_header', 'print_header.c', rich_h, include_directories: inc,
                           dependencies: mosaik_dep)
 test('files', python, args: [files('test_files.py'), coalition_exe, print_header], env: harness_env,
-     protocol: 'tap', suite: ['files', 'heavy'], timeout: 300, priority: 1)
+     protocol: 'tap', suite: 'files', timeout: 300)

@@ -100,7 +100,7 @@ endif
 fuzz_replay = executable('fuzz_replay', fuzz_src, files('replay.c'), datum_types,
                          include_directories: inc, dependencies: fuzz_deps)
 test('fuzz_replay', fuzz_replay, args: [meson.current_source_dir() / 'corpus'],
-     protocol: 'tap', suite: 'fuzz', priority: 1, timeout: 300)
+     protocol: 'tap', suite: 'fuzz', timeout: 300)
 if python_loads_library
   test('fuzz_invoice', python, args: files('invoice.py'), depends: mosaik_ffi,
        env: python_env + ['PYTHONPATH=' + root / 'python'], suite: 'fuzz', timeout: 300)

@@ -68,29 +68,31 @@ live_tests = {
   'wire': [kv_node, history_clients, wire],
   'withdrawal': [],
 }
-# These search schedules under constant load, or judge memory. The longest start first.
-heavy_live = ['addresses', 'damage', 'disks', 'distance', 'forks', 'install', 'journal', 'kills', 'lan', 'leases', 'ledger', 'members',
-              'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire',
-              'withdrawal']
-long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
-  stage = name in heavy_live ? ['heavy'] : []
-  stage += name == 'soak' ? ['nightly'] : []
   variants = name in ['ledger', 'soak'] ? {'': [], '_trust': ['KV_TRUST=1']} : {'': []}
   variants += name == 'stalls' ? {'_raft': ['WITHOUT_SIMPLEX=1']} : {}
   variants += name == 'withdrawal' ? {'_raft': ['DEFAULT_TRUST=1']} : {}
   foreach suffix, variables : variants
     test('live_' + name + suffix, python,
          args: [apart, files('live_' + name + '.py'), coalition_exe] + programs, env: variables,
-         protocol: 'tap', suite: ['live'] + stage, timeout: 600,
-         priority: name in long_live ? 2 : 1)
+         protocol: 'tap', suite: name == 'soak' ? ['live', 'nightly'] : 'live', timeout: 600)
   endforeach
 endforeach
-test('live_programs', python, args: [apart, files('live_programs.py'), coalition_exe], protocol: 'tap', suite: ['live', 'heavy'],
+foreach suffix, variables : {'': [], '_trust': ['KV_TRUST=1']}
+  # A shorter soak cannot tell whether memory is flat.
+  test('long_soak' + suffix, python, args: [apart, files('live_soak.py'), coalition_exe] + live_tests['soak'],
+       env: variables + 'SOAK_MINUTES=40', protocol: 'tap', suite: ['live', 'long'], is_parallel: false, timeout: 3600)
+  foreach part : range(1, 11)
+    test(f'long_writes@suffix@_@part@', python, args: [apart, files('live_ledger.py'), coalition_exe] + live_tests['ledger'],
+         env: variables + ['LEDGER_WRITES=1000000', 'LEDGER_FAULT_S=0.15'], protocol: 'tap', suite: ['live', 'long'],
+         is_parallel: false, timeout: 3600)
+  endforeach
+endforeach
+test('live_programs', python, args: [apart, files('live_programs.py'), coalition_exe], protocol: 'tap', suite: 'live',
      env: python_env + ['PYTHONPATH=' + root / 'python'], timeout: 600)
 compiled_counts = executable('compiled_counts', 'compiled_counts.c', dependencies: program_dep)
 test('live_programs_compiled', python, args: [apart, files('live_programs_compiled.py'), coalition_exe, compiled_counts], protocol: 'tap',
-     suite: ['live', 'heavy'], timeout: 600)
+     suite: 'live', timeout: 600)
 foreach mode : ['raft', 'simplex', 'alone']
   test('live_deleted_' + mode, python, args: [apart, files('live_deleted.py'), coalition_exe, mode], protocol: 'tap',
        suite: 'live', timeout: 600)
@@ -98,19 +100,19 @@ endforeach
 foreach name, variables : {'raft': [], 'leases': ['KV_LEASES=1'], 'simplex': ['KV_TRUST=1']}
   test('porcupine_' + name, python,
        args: [apart, files('live_porcupine.py'), coalition_exe, registers_node, registers_dishonest, history_clients, wire, fault_disk],
-       env: variables, protocol: 'tap', suite: ['live', 'alone'], timeout: 900)
+       env: variables, protocol: 'tap', suite: ['live', 'long'], timeout: 900)
 endforeach
 test('live_slow_host', python, args: [apart, files('../dishonest/live_slow_host.py'), coalition_exe, dishonest_exe, fault_disk],
-     protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+     protocol: 'tap', suite: 'live', timeout: 600)
 if python_loads_library
   test('live_poll_module', python,
        args: [apart, files('live_poll_module.py'), coalition_exe, meson.project_build_root(),
               get_option('b_sanitize')] + cc.cmd_array(),
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: installed_targets,
-       protocol: 'tap', suite: ['live', 'heavy'], timeout: 900, priority: 2)
+       protocol: 'tap', suite: 'live', timeout: 900)
   foreach name : ['headroom', 'lost_majority', 'native_to_module']
     test('live_' + name, python, args: [apart, files('live_' + name + '.py'), coalition_exe],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
-         protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+         protocol: 'tap', suite: 'live', timeout: 600)
   endforeach
 endif

@@ -14,29 +14,29 @@ if sanitizer == 'none' and host_machine.system() == 'linux'
   store_exe = executable('store', 'store.c', dependencies: program_dep)
   foreach name : ['raft', 'simplex', 'raft_group', 'simplex_group']
     test('live_catch_up_' + name, python, args: [apart, files('live_catch_up.py'), coalition_exe, name], env: memory_env,
-         depends: mosaik_ffi, protocol: 'tap', suite: ['live', name == 'raft' ? 'heavy' : 'nightly'], timeout: 900)
+         depends: mosaik_ffi, protocol: 'tap', suite: name == 'raft' ? 'live' : ['live', 'nightly'], timeout: 900)
   endforeach
   foreach words : ['budget:simplex', 'budget:raft', 'ulimit:simplex', 'ulimit:raft', 'cgroup:simplex']
     test('live_rewrite_' + words.underscorify(), python, args: [apart, files('live_rewrite.py'), coalition_exe, words],
          env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900,
-         suite: ['live', words in ['budget:raft', 'ulimit:simplex'] ? 'heavy' : 'nightly'])
+         suite: words in ['budget:raft', 'ulimit:simplex'] ? 'live' : ['live', 'nightly'])
   endforeach
   foreach words : ['ulimit:raft', 'ulimit:simplex', 'cgroup:simplex']
     test('live_burst_' + words.underscorify(), python, args: [apart, files('live_burst.py'), coalition_exe, words],
-         env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900, suite: ['live', words == 'ulimit:raft' ? 'heavy' : 'nightly'])
+         env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900, suite: words == 'ulimit:raft' ? 'live' : ['live', 'nightly'])
   endforeach
   test('live_backup_room', python, args: [apart, files('live_backup_room.py'), coalition_exe], env: memory_env,
-       depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+       depends: mosaik_ffi, protocol: 'tap', suite: 'live', timeout: 900)
   foreach language : ['c', 'python', 'rust']
     foreach setting : ['native:ulimit:simplex', 'native:cgroup:raft', 'module:ulimit:raft', 'module:cgroup:simplex']
       words = language + ':' + setting
       test('live_fill_' + words.underscorify(), python, args: [apart, files('live_fill.py'), coalition_exe, store_exe, words],
            env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 1200,
-           suite: ['live', words == 'c:native:ulimit:simplex' ? 'heavy' : 'nightly'])
+           suite: words == 'c:native:ulimit:simplex' ? 'live' : ['live', 'nightly'])
       test('live_large_run_' + words.underscorify(), python,
            args: [apart, files('live_large_run.py'), coalition_exe, store_exe, words],
            env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 600,
-           suite: ['live', words == 'c:native:ulimit:simplex' ? 'heavy' : 'nightly'])
+           suite: words == 'c:native:ulimit:simplex' ? 'live' : ['live', 'nightly'])
     endforeach
   endforeach
 endif

@@ -29,20 +29,18 @@ organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_tra
 
 organisms_hosts = ['rotation_year', 'rotation_outages', 'rotation_abandoned']
 organisms_blocking = organisms_hosts + ['trace', 'signer', 'chronicle_history']
-# Started last, each of these would run alone at the end of its stage.
-organisms_longest = ['compute_revision', 'signer', 'board', 'board_edits', 'board_plans', 'board_archive_model']
 foreach name, sources : organisms_tests
   replaces = name in organisms_blocking or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
                    dependencies: [name in organisms_hosts ? host_dep : [],
                                   replaces ? organisms_dep : product_dep, organisms_beds],
                    link_args: name in organisms_blocking ? blocking_calls : [])
-  test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)
+  test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
   if name == 'one_member'
-    test('on_raft_' + name, exe, protocol: 'tap', env: organisms_env + 'SIM_RAFT=1', suite: ['sim', 'heavy'], timeout: 300)
+    test('on_raft_' + name, exe, protocol: 'tap', env: organisms_env + 'SIM_RAFT=1', suite: 'sim', timeout: 300)
   endif
   if name == 'issuer'
-    test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,
+    test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'long', timeout: 1800,
          verbose: true)
   endif
 endforeach
@@ -50,40 +48,36 @@ endforeach
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
 organisms_live += {'former_roster': files('../live/live_former_roster.py')}
 organisms_live += {'modules': files('live_modules.py')}
-organisms_heavy += {'services_trust': files('live_trust.py')}
-organisms_heavy += {'every_service': files('live_every_service.py')}
-organisms_heavy += {'services_health': files('live_health.py')}
-organisms_heavy += {'clock': files('live_clock.py')}
-organisms_heavy += {'backup': files('live_backup.py')}
+organisms_live += {'services_trust': files('live_trust.py')}
+organisms_live += {'every_service': files('live_every_service.py')}
+organisms_live += {'services_health': files('live_health.py')}
+organisms_live += {'clock': files('live_clock.py')}
+organisms_live += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 organisms_live += {'day_growth': files('../society/test_growth.py')}
 organisms_long += {'chain_payouts': files('../chain/long_payouts.py'), 'chain_cancellations': files('../chain/long_cancellations.py')}
 if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
-organisms_heavy += {'chain_seeds': files('../chain/live_seeds.py')}
+organisms_live += {'chain_seeds': files('../chain/live_seeds.py')}
 organisms_long += {'chain_seeds_200': files('../chain/long_seeds.py')}
 organisms_live += {'via': files('../live/live_via.py')}
-organisms_heavy += {'via_nat': files('../live/live_via_nat.py')}
-organisms_heavy += {'nat': files('../live/live_nat.py')}
+organisms_live += {'via_nat': files('../live/live_via_nat.py')}
+organisms_live += {'nat': files('../live/live_nat.py')}
 organisms_interop += {'mosaik_gateway': files('../rust/interop_gateway.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.
 organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
                   'superchain', 'feed_chain', 'compute_rail', 'bridge_paid', 'searcher_market']
-# These wait longest; started last, they would leave the processors idle.
-organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds', 'backup']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
 organisms_path = 'PYTHONPATH=' + ':'.join([root / 'python', root / 'demos/market', root / 'demos/society'])
 if python_loads_library
-  foreach name, script : organisms_live + organisms_heavy + organisms_long + organisms_interop
-    suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
-    suites = name in organisms_interop ? ['live', 'interop'] : suites
+  foreach name, script : organisms_live + organisms_long + organisms_interop
+    suites = name in organisms_interop ? ['live', 'interop'] : ['live', 'services']
     test('live_' + name, python, args: [apart, script, coalition_exe],
          depends: [wire, mosaik_ffi, run_exe, adaptive_exe, clock_shift, read_proof_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path(),
                                             'MK_READ_PROOF=' + read_proof_exe.full_path(),
                                             'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
-         priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,
          timeout: name in organisms_long + organisms_interop ? 1800 : 600)
     if name in organisms_geth
@@ -93,8 +87,9 @@ if python_loads_library
     endif
   endforeach
 endif
-test('live_day', python, args: [apart, files('../society/day.py'), coalition_exe], depends: [mosaik_ffi, run_exe],
-     env: python_env + [organisms_path], protocol: 'tap', suite: 'alone', timeout: 0)
+# `make day` runs it for longer.
+test('long_day', python, args: [apart, files('../society/day.py'), coalition_exe], depends: [mosaik_ffi, run_exe],
+     env: python_env + [organisms_path, 'SLOT=15', 'PATIENCE=180'], protocol: 'tap', suite: ['live', 'long'], is_parallel: false, timeout: 0)
 foreach name, args : {
   'service_commands': [files('test_commands.py'), starter_exe],
   'service_manuals': [files('test_manuals.py'), coalition_exe, root / 'organisms'],

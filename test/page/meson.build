@@ -3,9 +3,9 @@
 test('check_page', python, args: [apart, files('check_page.py'), coalition_exe], suite: 'page',
      timeout: 600)
 # The operators' page: its data, the page in Chromium, and the dashboard and alerts in Prometheus.
-foreach name, stage : {'data': [], 'browser': ['heavy'], 'prometheus': ['heavy']}
+foreach name : ['data', 'browser', 'prometheus']
   test('monitor_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
-       protocol: 'tap', suite: ['page'] + stage, timeout: 600)
+       protocol: 'tap', suite: 'page', timeout: 600)
 endforeach
 test('monitor_unit', executable('test_page', 'test_page.c', dependencies: [mosaik_dep, cmocka_dep]),
      protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit')
@@ -15,6 +15,6 @@ if get_option('b_sanitize') == 'none'  # its Python loads the library
   foreach name : ['web_pages', 'history_page']
     test(name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, meson.project_build_root() / 'client'],
          env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
-         depends: mosaik_ffi, protocol: 'tap', suite: ['page', 'heavy'], timeout: 1800)
+         depends: mosaik_ffi, protocol: 'tap', suite: 'page', timeout: 1800)
   endforeach
 endif

@@ -22,8 +22,7 @@ program_tests = {
 }
 foreach name, programs : program_tests
   test('program_' + name, python, args: [apart, files('test_' + name + '.py')] + programs,
-       protocol: 'tap', suite: name in ['get', 'handshake', 'newcomer', 'operator', 'up_cards'] ? ['program', 'heavy'] : 'program',
-       timeout: 300)
+       protocol: 'tap', suite: 'program', timeout: 300)
 endforeach
 if python_loads_library
   test('program_expect', python, args: [apart, files('test_expect.py'), coalition_exe], depends: mosaik_ffi,
@@ -49,24 +48,26 @@ test('install', python, args: [files('test_install.py'), coalition_exe, meson.pr
 test('installed_demos', python, args: [apart, files('test_demos.py'), coalition_exe, meson.project_build_root(),
      get_option('b_sanitize')] + cc.cmd_array(),
      depends: installed_targets, protocol: 'tap',
-     suite: ['program', 'heavy'], timeout: 600)
+     suite: 'program', timeout: 600)
 test('packages', python, args: [files('test_packages.py'), coalition_exe], env: harness_env, protocol: 'tap',
-     suite: ['program', 'alone'], timeout: 300)
+     suite: ['program', 'long'], timeout: 300)
 test('toolchain', python, args: files('test_toolchain.py'), env: harness_env, protocol: 'tap', suite: 'program', timeout: 300)
 test('source_install', python, args: [files('test_source_install.py'), coalition_exe], env: harness_env, protocol: 'tap',
-     suite: ['program', 'heavy'], timeout: 300)
+     suite: 'program', timeout: 300)
+test('source_install_offline', python, args: [files('test_source_install.py'), coalition_exe], env: harness_env + 'TEST_PACKAGES=1',
+     protocol: 'tap', suite: ['program', 'long'], timeout: 300)
 test('wheel', python, args: [apart, files('test_wheel.py'), coalition_exe], depends: mosaik_ffi, protocol: 'tap',
-     suite: ['program', 'heavy'], timeout: 300)
+     suite: 'program', timeout: 300)
 outside_args = [coalition_exe, meson.project_build_root(), get_option('b_sanitize')] + cc.cmd_array()
 test('projects', python, args: [apart, files('test_projects.py'), outside_args], depends: installed_targets,
      protocol: 'tap', suite: 'program', timeout: 300)
 own_carry_args = [apart, files('test_own_carry.py'), outside_args]
 own_carry_env = ['PYTHONPATH=' + meson.project_source_root() / 'clients/rotation/test']
 test('own_carry', python, args: own_carry_args, env: own_carry_env + ['LANGUAGE_OF_PROJECT=c'],
-     depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
+     depends: installed_targets, protocol: 'tap', suite: 'program', timeout: 600)
 if get_option('b_sanitize') == 'none' # the page builds with its own flags
   test('page_organism', python, args: [apart, files('../docs/test_organism.py'), outside_args],
-       env: ['LANGUAGES=c python'], depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+       env: ['LANGUAGES=c python'], depends: installed_targets, protocol: 'tap', suite: 'program', timeout: 900)
   # Not in a network of its own, since cargo may have to download.
   test('rust_own_carry', python, args: [files('test_own_carry.py'), outside_args],
        env: ['PYTHONPATH=' + ':'.join([harness, meson.project_source_root() / 'clients/rotation/test']), 'PYTHONDONTWRITEBYTECODE=1',

@@ -7,7 +7,7 @@ if sanitizer == 'none' # they compile and load the libraries without sanitizers
   foreach name : ['22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0', 'awkward']
     test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, clock_shift, meson.project_build_root()],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: name in ['22289b03', '12b695db'] ? installed_targets : mosaik_ffi,
-         protocol: 'tap', suite: ['program', 'checks'], timeout: 1800, priority: 2)
+         protocol: 'tap', suite: 'program', timeout: 1800)
   endforeach
   test('released_upgrade_society', python, args: [apart, files('test_upgrade_society.py'), coalition_exe, clock_shift],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
@@ -27,9 +27,14 @@ foreach name : python_loads_library ? ['upgrade_four', 'upgrade_python'] : []
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
 if sanitizer == 'none' # a sanitizer must be the first preloaded library
-  test('team_year', python, args: [apart, files('../team/test_team_year.py'), coalition_exe, clock_shift],
-       depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
-  test('operators_year', python, args: [apart, files('../operators/test_operators_year.py'), coalition_exe, clock_shift, slow_sync, generated_ffi],
-       depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
+  foreach seed : range(1, 11)
+    test(f'team_year_@seed@', python, args: [apart, files('../team/test_team_year.py'), coalition_exe, clock_shift],
+         env: f'MK_SEED=@seed@', depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'long'], timeout: 1800)
+  endforeach
+  foreach seed : range(1, 6)
+    test(f'operators_year_@seed@', python,
+         args: [apart, files('../operators/test_operators_year.py'), coalition_exe, clock_shift, slow_sync, generated_ffi],
+         env: f'MK_SEED=@seed@', depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'long'], timeout: 3600)
+  endforeach
 endif
 test('operators_verdict', python, args: files('../operators/test_verdict.py'), env: harness_env, protocol: 'tap', suite: 'program')

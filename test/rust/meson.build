@@ -1,11 +1,10 @@
-# The crate rust/coalition. Only the stage `rust` runs these, since they need Rust and crates.io.
+# The crate rust/coalition. These need Rust and crates.io.
 rust_env = harness_env + ['COALITION=' + coalition_exe.full_path(),
                           'COALITION_LIB_DIR=' + meson.project_build_root() / 'src/ffi',
                           'CARGO_TARGET_DIR=' + meson.current_build_dir() / 'target']
 foreach name : ['cargo', 'fingerprints', 'listings', 'lint']
   test('rust_' + name, python, args: files('test_' + name + '.py'), env: rust_env,
-       depends: [coalition_exe, mosaik_ffi], protocol: 'tap', suite: 'rust', timeout: 900,
-       priority: name == 'cargo' ? 1 : 0)
+       depends: [coalition_exe, mosaik_ffi], protocol: 'tap', suite: 'rust', timeout: 900)
 endforeach
 test('rust_organisms', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
      args: [files('test_organisms.py'), coalition_exe, counter_exe], depends: mosaik_ffi)

@@ -18,7 +18,6 @@ scenario_extra = {'comeback': ['many_maps.c'], 'retention': ['many_maps.c'],
                   'enrolment': ['issuer_bed.c', 'outsider.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
                   'queries': ['issuer_bed.c', 'outsider.c'], 'busy': ['issuer_bed.c', 'outsider.c'],
                   'unlisted': ['issuer_bed.c', 'outsider.c'], 'member_tickets': ['issuer_bed.c']}
-heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
@@ -33,8 +32,7 @@ foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients'
                dependencies: [product_dep, sim_dep, cmocka_dep])}
   test('scenario_' + name, scenarios['scenario_' + name],
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'] + scenario_env.get(name, []),
-    timeout: 900, priority: name == 'many' ? 2 : 0,
-    suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
+    suite: 'sim', timeout: 900)
 endforeach
 test('scenario_retention_200', scenarios['scenario_retention'], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'RETENTION_SEEDS=200'],
      suite: ['sim', 'nightly'], timeout: 3600)
@@ -157,7 +155,7 @@ scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
 foreach name : ['admission', 'busy', 'certified', 'clients', 'clocks', 'ended', 'enrolment', 'epochs', 'erasure',
                 'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_raft_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_RAFT=1'],
-       suite: ['sim', 'heavy'], timeout: 900)
+       suite: 'sim', timeout: 900)
 endforeach
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
@@ -169,35 +167,41 @@ swarm = executable('swarm', 'swarm.c', 'attested.c', 'faults.c', 'liveness.c', '
 # Two halves, so that two cores share them.
 foreach half : ['1', '2']
   test('swarm_' + half, swarm, protocol: 'tap', env: ['SIM_FROM=' + half, 'SIM_STEP=2'],
-       suite: ['sim', 'heavy'], timeout: 3600)
+       suite: 'sim', timeout: 3600)
 endforeach
-# tools/nightly runs this in their place, once for each range of seeds.
-test('swarm_range', swarm, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
-# The seeds that `make test` plays under the sanitizers, too; 8 has attested members.
+foreach first : range(1, 10000, 500)
+  test(f'swarm_from_@first@', swarm, protocol: 'tap', env: [f'SIM_FROM=@first@', 'SIM_SEEDS=@0@'.format(first + 499)],
+       suite: ['sim', 'swarm'], timeout: 3600)
+endforeach
+# Few enough for the sanitizers; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
 test('on_raft_swarm', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_SEEDS=24'],
-     suite: ['sim', 'heavy'], timeout: 3600)
-# tools/nightly runs the second of each pair, once for each range of seeds.
+     suite: 'sim', timeout: 3600)
 foreach name, args : {'liveness_default': ['--liveness'], 'on_raft_liveness': ['--liveness', '--trust']}
   test(name, swarm, args: args, protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
-  test(name + '_range', swarm, args: args, protocol: 'tap', env: ['SIM_RAFT=1'], suite: ['sim', 'alone'], timeout: 3600)
 endforeach
 # Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [organisms_dep, sim_dep], link_args: cheap_signatures)
 foreach name, args : {'swarm_trust': ['--trust'], 'swarm_switch': ['--switch']}
   test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_FROM=16', 'SIM_SEEDS=18'],
-       suite: ['sim', 'heavy'], timeout: 900)
+       suite: 'sim', timeout: 900)
 endforeach
 test('liveness_trust', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'],
      suite: 'sim', timeout: 900)
-test('liveness_trust_range', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap',
-     suite: ['sim', 'alone'], timeout: 3600)
+foreach first : range(1, 5000, 1000)
+  seeds = [f'SIM_FROM=@first@', 'SIM_SEEDS=@0@'.format(first + 999)]
+  foreach name, how : {'liveness_default': [swarm, [], ['SIM_RAFT=1']], 'on_raft_liveness': [swarm, ['--trust'], ['SIM_RAFT=1']],
+                       'liveness_trust': [swarm_cheap, ['--trust'], []]}
+    test(f'@name@_from_@first@', how[0], args: ['--liveness'] + how[1], protocol: 'tap', env: seeds + how[2],
+         suite: ['sim', 'long'], timeout: 3600)
+  endforeach
+endforeach
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
-test('swarm_once', swarm, args: ['--once'], protocol: 'tap', env: ['SIM_RAFT=1'], suite: ['sim', 'heavy'], timeout: 900, priority: 1)
+test('swarm_once', swarm, args: ['--once'], protocol: 'tap', env: ['SIM_RAFT=1'], suite: 'sim', timeout: 900)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
-     suite: ['sim', 'alone'], timeout: 3600)
-test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)
+     suite: ['sim', 'swarm'], timeout: 3600)
+test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900)
 subdir('generated')
 subdir('liars')
 subdir('pairs')

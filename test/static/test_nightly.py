@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""tools/nightly, `make nightly` and `make test STRICT=1` on a tiny project with real meson and git. Speaks TAP.
+"""tools/nightly, tools/run-tests, tools/costs and .ci/run on a tiny project with real meson and git. Speaks TAP.
 
 Its tests are one script, which notes each call, and fails, hangs or "takes time" as files in state/ say.
 The budget's clock is the size of a file, a byte for a minute, so nothing depends on this machine's speed.
 """
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -39,22 +40,19 @@ FILES = {
     'play': PLAY,
     'meson.build': '''project('coalition')
 play = find_program('play')
-if meson.project_build_root().endswith('build-tsan')
+if meson.project_build_root().endswith('san')
   add_languages('c', native: false) # only a project with a compiler has a sanitizer
 endif
 foreach name : ['a', 'b', 'c']
   test(name, play, args: name, suite: 'unit')
 endforeach
-test('swarm_1', play, args: 'swarm_1', suite: 'alone')
-test('swarm_2', play, args: 'swarm_2', suite: 'alone')
-test('swarm_range', play, args: ['swarm', 'SIM_FROM', 'SIM_SEEDS'], suite: 'alone')
-test('live_soak', play, args: ['soak', 'SOAK_MINUTES'], suite: 'alone')
-test('live_ledger', play, args: ['writes', 'LEDGER_WRITES'], suite: 'alone')
+test('year', play, args: 'year', suite: 'long')
+test('swarm', play, args: 'swarm', suite: 'swarm')
 foreach name : ['geth', 'ollama']
   test(name, play, args: name, suite: 'interop')
 endforeach
 if get_option('ci')
-  test('lint', play, args: ['lint', 'SIM_SEEDS'], suite: 'checks')
+  test('lint', play, args: ['lint', 'SIM_SEEDS'], suite: ['static', 'lint'])
 endif
 subdir('test/fuzz')
 ''',
@@ -64,7 +62,7 @@ subdir('test/fuzz')
 endforeach
 ''',
     'test/fuzz/both': FUZZ,
-    **dict.fromkeys(['tools/setup', 'tools/deps', 'tools/npm'], '#!/bin/sh\n'),
+    **dict.fromkeys(['tools/setup', 'tools/deps', 'tools/npm', 'tools/outside', 'tools/client-wasm'], '#!/bin/sh\n'),
 }
 WITH_OUR_CLOCK = '''import os, runpy, sys
 sys.path.insert(0, 'tools')
@@ -81,7 +79,8 @@ class Project:
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
             (root / name).chmod(0o755)
-        for name in 'Makefile', 'tools/build', 'tools/nightly', 'tools/run-tests':
+        for name in 'Makefile', '.ci/run', 'tools/build', 'tools/costs', 'tools/nightly', 'tools/run-tests':
+            (root / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, root / name)
         shutil.copytree(ROOT / 'tools/testing', root / 'tools/testing')
         self.reset()
@@ -90,12 +89,17 @@ class Project:
         for folder in self.state, *self.root.glob('build*/nightly'):
             shutil.rmtree(folder, ignore_errors=True)
         self.state.mkdir()
+        self.costs('')
+        (self.root / 'build/failed.json').unlink(missing_ok=True)
         self.set('clock')
         self.set('calls')
         self.seen = 0
 
     def set(self, name: str, value: object = '') -> None:
         (self.state / name).write_text(str(value))
+
+    def costs(self, table: str) -> None:
+        (self.root / 'test/costs.txt').write_text(table)
 
     def unset(self, *names: str) -> None:
         for name in names:
@@ -185,7 +189,7 @@ def afresh(p: Project) -> None:
 
 def too_long(p: Project) -> None:
     """a piece that cannot fit is said and not started, and one that passes the hour fails"""
-    p.expect(p.nightly('soak --minutes 30'), 75, [], '1 piece left', 'live_soak 1 can never fit this budget')
+    p.expect(p.nightly('fuzz --only hex --minutes 30', FUZZ_SECONDS='2400'), 75, [], '1 piece left', 'hex for 2400 s can never fit this budget')
     p.set('a.takes', 10)
     p.set('a.hangs')
     p.expect(p.nightly('plain --minutes 10'), 75, ['a'], '3 pieces left', 'a can never fit this budget: give it MINUTES=13')
@@ -195,10 +199,9 @@ def too_long(p: Project) -> None:
     assert p.has_ended('a')
 
 
-def cuts(p: Project) -> None:
-    """the pieces of the swarm, the soak and the writes add up to the whole"""
-    p.expect(p.nightly('swarm soak writes', SWARM_SEEDS='130', SOAK_MINUTES='80', LEDGER_WRITES='1000001'), 0,
-             ['swarm 1 100', 'swarm 101 130', 'soak 40', 'soak 40', 'writes 1000000', 'writes 1'], '6 passed, 0 failed')
+def long_runs(p: Project) -> None:
+    """the long runs and the swarm are in their own stages, and in no other"""
+    p.expect(p.nightly('long swarm plain'), 0, ['year', 'swarm', 'a', 'b', 'c'], '5 passed, 0 failed')
 
 
 def shards(p: Project) -> None:
@@ -216,7 +219,7 @@ def fuzzers(p: Project) -> None:
     p.expect(p.nightly('fuzz'), 0, shares(1192), '3 passed, 0 failed')
     p.set('json.fails', 2)
     p.expect(p.nightly('fuzz --minutes 3'), 1, shares(52), '2 passed, 1 failed', 'json broke')
-    p.expect(p.start('tools/run-tests', 'fuzz', FUZZ_SECONDS='7', FUZZ_TARGETS='hex'), 0, shares(7)[:1], '1 passed, 0 failed')
+    p.expect(p.nightly('fuzz', FUZZ_SECONDS='7', FUZZ_TARGETS='hex'), 0, shares(7)[:1], '1 passed, 0 failed')
 
 
 def repeat(p: Project) -> None:
@@ -249,15 +252,14 @@ def mistakes(p: Project) -> None:
     """a wrong stage, number or pattern is said, and is no pass"""
     p.expect(p.nightly('asam'), 2, [], 'repeat', 'no stage asam')
     p.expect(p.nightly('--minutes 0'), 2, [], "invalid minutes value: '0'")
-    p.expect(p.nightly('swarm', SWARM_SEEDS='10k'), 2, [], 'SWARM_SEEDS=10k: give a whole number above 0')
+    p.expect(p.nightly('repeat', REPEAT_RUNS='10k'), 2, [], 'REPEAT_RUNS=10k: give a whole number above 0')
     p.expect(p.nightly('plain --only d'), 1, [], '0 passed, 0 failed', 'no test or target of these stages is called d')
 
 
 def unsanitized(p: Project) -> None:
     """a sanitizer's stage refuses a build directory that was configured without it"""
     p.expect(p.start('tools/build', 'build-tsan'), 0, [], 'no work to do.')
-    for run in p.nightly, lambda stage: p.start('tools/run-tests', stage):
-        p.expect(run('tsan'), 1, [], 'delete that directory and try again', '-Db_sanitize=thread')
+    p.expect(p.nightly('tsan'), 1, [], 'delete that directory and try again', '-Db_sanitize=thread')
     shutil.rmtree(p.root / 'build-tsan')
     p.expect(p.nightly('tsan'), 0, ['a', 'b', 'c'], '3 passed, 0 failed')
 
@@ -268,23 +270,59 @@ def unfinished(p: Project) -> None:
     p.expect(p.start('tools/run-tests', '--jobs=1'), 1, ['a', 'b'], ' failed', '--- b: ERROR\n    it did not finish', '--- c: ERROR')
 
 
-def strict(p: Project) -> None:
-    """with STRICT, a skipped test, a missing test and an empty stage fail, and a variable shrinks no test"""
-    def make(stage: str, *words: str) -> subprocess.Popen[str]:
-        return p.start('make', '--silent', 'test', f'STAGES={stage}', *words, SIM_SEEDS='1')
+def by_cost(p: Project) -> None:
+    """the table decides where a test runs, a ruling overrides it, and a bad row is named"""
+    def listed(stage: str) -> list[str]:
+        return subprocess.check_output(['tools/run-tests', '--list', stage], cwd=p.root, env=ENV, text=True, stderr=subprocess.DEVNULL).split()
 
-    p.expect(make('checks', 'STRICT=1'), 2, [], 'Error 1', 'the stage has no tests')
+    p.costs('a 0.1 0.1\nb 3 3\nc 99 99\n')
+    assert list(map(listed, ('quick', 'sanitized', 'ci', 'slow'))) == [['a'], ['a'], ['b'], ['c']]
+    p.costs('a 0.1 0.1 slow: it needs a tool\nb 0.1 60\nc 99 99 ci: it guards a promise\n')
+    assert list(map(listed, ('quick', 'sanitized', 'ci', 'slow'))) == [[], ['b'], ['c'], ['a']]
+    p.costs('a 0.1 0.1 never: why not\n')
+    p.expect(p.start('tools/run-tests'), 1, [], '`slow: REASON`', 'costs.txt:1: ')
+
+
+def measuring(p: Project) -> None:
+    """tools/costs measures what has no figures, drops what is gone, and records no failed or skipped test"""
+    p.costs('a 50 60 ci: it guards a promise\nb inf inf\ngone 1 1\n')
+    p.set('c.skips')
+    assert p.start('tools/costs').communicate()[0].endswith('these failed or were skipped: c\n')
+    rows = [line.split() for line in (p.root / 'test/costs.txt').read_text().splitlines() if line[0] != '#']
+    assert rows[0] == 'a 50.0 60.0 ci: it guards a promise'.split() and [row[0] for row in rows] == ['a', 'b'], rows
+    assert float(rows[1][1]) < 50, rows
+    assert p.start('tools/costs', 'a').wait() == 0
+    assert re.search(r'(?m)^a +\d\.\d .* ci: it guards a promise$', (p.root / 'test/costs.txt').read_text())
+
+
+def only_failed(p: Project) -> None:
+    """`make test-failed` repeats what failed until it passes, and then has nothing to do"""
+    p.set('b.fails', 1)
+    p.expect(p.start('tools/run-tests', '--jobs=1'), 1, ['a', 'b', 'c'], '2 passed, 1 failed', '`make test-failed` repeats')
+    p.set('b.fails', 2)
+    p.expect(p.start('tools/run-tests', '--only', 'a'), 0, ['a'], '1 passed, 0 failed')
+    p.expect(p.start('make', 'test-failed'), 2, ['b'], 'Error 1', '0 passed, 1 failed')
+    p.expect(p.start('make', 'test-failed'), 0, ['b'], '1 passed, 0 failed')
+    p.expect(p.start('make', 'test-failed'), 0, [], 'no test has failed in its last run')
+
+
+def ci(p: Project) -> None:
+    """CI stops after a mistake of lint, adds up its stages, and fails on an empty stage or a skip; a variable shrinks no test"""
+    def run() -> subprocess.Popen[str]:
+        return p.start('.ci/run', SIM_SEEDS='1')
+
+    p.costs('a 1 1\nb 3 3\nc 99 99\n')
+    p.expect(run(), 2, [], '0 passed, 1 failed', 'the stage has no tests')
     subprocess.run(['meson', 'configure', 'build', '-Dci=true'], cwd=p.root, env=ENV, check=True, capture_output=True)
-    p.expect(make('checks'), 0, ['lint 1'], '1 passed, 0 failed')
-    p.expect(make('checks', 'STRICT=1'), 0, ['lint 24'], '1 passed, 0 failed')
-    p.expect(make('year', 'STRICT=1'), 2, [], 'Error 1', '--- year_odd: ERROR\n    this build has no such test')
-    p.set('lint.skips')
-    p.expect(p.start('tools/run-tests', '--jobs=1', 'quick', 'checks'), 0, ['a', 'b', 'c', 'lint 24'], '3 passed, 0 failed')
-    p.expect(p.start('tools/run-tests', '--jobs=1', '--strict', 'quick', 'checks'), 1, ['a', 'b', 'c', 'lint 24'], '3 passed, 1 failed',
-             'it skipped a case that must run: lint: skipped, a tool is missing')
+    p.set('lint.fails', 1)
+    p.expect(run(), 2, ['lint 24'], '0 passed, 1 failed', 'lint broke')
+    p.expect(run(), 0, ['lint 24', 'a', 'b'], '3 passed, 0 failed')
+    p.set('b.skips')
+    p.expect(run(), 2, ['lint 24', 'a', 'b'], '2 passed, 1 failed', 'it skipped a case that must run: b: skipped, a tool is missing')
+    p.expect(p.start('tools/run-tests', '--failed'), 1, ['b'], '0 passed, 1 failed', 'it skipped a case that must run')
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, shards, fuzzers, repeat, make, interop, mistakes, unsanitized,
-                        unfinished, strict], project, between=project.reset) else 0)
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, long_runs, shards, fuzzers, repeat, make, interop, mistakes, unsanitized,
+                        unfinished, by_cost, measuring, only_failed, ci], project, between=project.reset) else 0)

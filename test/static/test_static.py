@@ -20,7 +20,6 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, 'tools'))
 from testing.results import count_test
-from testing.stages import STAGES
 
 LAYERS = """
 include/mosaik: mosaik
@@ -275,16 +274,6 @@ def counting():
     return None
 
 
-def stages_share_the_tests():
-    """Each test runs in one of `quick`, `checks` and `heavy`, and all of them in `asan`."""
-    for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy'), (['program', 'checks'], 'checks')):
-        test = {'name': 't', 'suite': ['coalition:' + s for s in suites]}
-        stages = [s for s in ('quick', 'checks', 'heavy', 'asan') if STAGES[s].has(test)]
-        if stages != [wanted, 'asan']:
-            return f'{suites}: {stages}'
-    return None
-
-
 def lint_finds_mistakes():
     return expect('check-lint', {'test/a.py': 'print(nowhere)\n', 'tools/b': '#!/bin/sh\nls $1\n'},
                   'a.py:1:7: F821', 'SC2086')
@@ -457,7 +446,7 @@ CASES = [layers_portable, layers_output, layers_upward, layers_member_order, lay
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_subjects, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes, tidy_questions,
-         tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,
+         tidy_lets_pass, tidy_wants_a_reason, counting, lint_finds_mistakes,
          headers_compile_as_cplusplus,
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,

@@ -124,10 +124,6 @@ unit_tests = {
   'strangers_handshake': ['net_bed.c', 'net_rogue.c', 'strangers_bed.c'],
   'world': [],
 }
-# The store's tests sweep power cuts and damage; `world` tests the simulator, not the product.
-unit_stages = {'store': ['heavy'], 'store_crash': ['heavy'], 'store_damage': ['heavy'],
-               'store_snapshots': ['heavy'], 'world': ['nightly']}
-long_units = ['store_crash', 'store_damage', 'strangers_crowds', 'strangers_handshake']
 # These meet deadlines of the product on real sockets: a stall must not count.
 idle_units = ['conversations', 'link', 'node', 'node_refusals', 'node_tickets', 'strangers',
               'strangers_crowds', 'strangers_handshake', 'tsm']
@@ -150,10 +146,10 @@ foreach name, extra : unit_tests
   unit_exes += {name: exe}
   test(name, exe,
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,
-    suite: ['unit'] + unit_stages.get(name, []), priority: name in long_units ? 1 : 0)
+    suite: name == 'world' ? ['unit', 'nightly'] : 'unit') # it tests the simulator, not the product
 endforeach
 foreach name : ['store', 'store_crash', 'store_damage', 'store_purge', 'store_snapshots']
-  test(name + '_encrypted', unit_exes[name], protocol: 'tap', timeout: 300, suite: ['unit', 'heavy'],
+  test(name + '_encrypted', unit_exes[name], protocol: 'tap', timeout: 300, suite: 'unit',
        env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_STORE_ENCRYPTED=1'])
 endforeach
 # The faults of the Raft library, uncured: random seeds must find them.

@@ -16,10 +16,10 @@ year_env = ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MALLOC_PERTURB_=0']
 foreach name : ['year', 'caps']
   exe = executable('test_' + name, 'test_' + name + '.c', 'meter.c', link_with: year_lib, link_args: year_link_args,
                    include_directories: organisms_test_inc, dependencies: organisms_test_deps)
-  test('services_' + name, exe, protocol: 'tap', env: year_env, suite: ['sim', 'heavy'], timeout: 900, priority: 1)
+  test('services_' + name, exe, protocol: 'tap', env: year_env, suite: 'sim', timeout: 900)
   # Two halves, so that two cores share them.
   foreach half : ['odd', 'even']
-    test(name + '_' + half, exe, args: half, protocol: 'tap', env: year_env + 'YEAR_LONG=1', suite: 'alone',
+    test(name + '_' + half, exe, args: half, protocol: 'tap', env: year_env + 'YEAR_LONG=1', suite: 'long',
          timeout: 1800, verbose: true)
   endforeach
 endforeach

@@ -2,15 +2,21 @@
 import json
 import os
 import shlex
+import subprocess
+import sys
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
-from .results import Test
-from .stages import CORES, Stage
+from .results import Test, failure, read_log, short_name_of, unexplained
+from .stages import CORES, IN_PROCESS, NOT_OUR_C, Stage, suites_of
 
 ROOT = Path(os.path.abspath(__file__)).parents[2]
 TIMEOUTS, LONG_TIMEOUTS = '2', '60'  # factors on the tests' own limits
+WAITING_PER_CORE = 3  # tests of real processes wait most of the time
+# Where the system's Meson is too old, tools/build puts another here.
+os.environ['PATH'] = f'{ROOT}/build-deps/bin:{os.environ["PATH"]}'
 SANITIZE = ['-Db_sanitize=address,undefined', '-Db_lundef=false']
 BUILDS: dict[str, list[str]] = {
     'build': [],
@@ -29,8 +35,7 @@ VALGRIND = ('valgrind --quiet --error-exitcode=99 --leak-check=full --px-default
 
 
 def build_command(stage: Stage, *targets: str) -> list[str]:
-    """It builds everything when no target is named."""
-    compilers = ['env', 'CC=clang', 'CXX=clang++'] if stage.name == 'fuzz' else []
+    compilers = ['env', 'CC=clang-22', 'CXX=clang++-22'] if stage.name == 'fuzz' else []
     return [*compilers, str(ROOT / 'tools/build'), stage.build, '-j', str(CORES), *BUILDS[stage.build], *targets]
 
 
@@ -49,17 +54,22 @@ def check_sanitizer(stage: Stage) -> None:
                 raise SystemExit(f'tests: {stage.build} was configured without {wanted[0]}; delete that directory and try again')
 
 
-def tests_of(stage: Stage, suite: str | None = None) -> list[Test]:
+def is_chosen(name: str, only: list[str]) -> bool:
+    """Whether one of the patterns, if there are any, names this test, or this piece's test or target."""
+    return not only or any(fnmatchcase(name.split()[0], pattern) for pattern in only)
+
+
+def tests_of(stage: Stage, only: list[str]) -> list[Test]:
     check_sanitizer(stage)
-    return [test for test in introspect(stage, 'tests') if stage.has(test, suite)]
+    return [test for test in introspect(stage, 'tests') if stage.has(test) and is_chosen(test['name'], only)]
 
 
 def targets_of(stage: Stage, names: list[str]) -> list[str]:
     """What ninja must build for the tests of these names."""
     needed = {target for test in introspect(stage, 'tests') if test['name'] in names for target in test['depends']}
     top = os.path.realpath(ROOT / stage.build)
-    return [os.path.relpath(target['filename'][0], top)
-            for target in introspect(stage, 'targets') if target['id'] in needed]
+    return ['build.ninja', *(os.path.relpath(target['filename'][0], top)  # with no target at all, it would build everything
+                             for target in introspect(stage, 'targets') if target['id'] in needed)]
 
 
 @dataclass(frozen=True)
@@ -68,15 +78,42 @@ class Run:
     stage: Stage
     names: list[str]
     jobs: int
-    long: bool
-    logbase: str = 'testlog'
+    logbase: str
+    long: bool = False
+    wrapper: str = ''
 
     def command(self) -> list[str]:
-        wrapper = ['--wrapper', VALGRIND] if self.stage.name == 'valgrind' else []
         return ['meson', 'test', '-C', self.stage.build, '--no-rebuild', '--logbase', self.logbase,
                 '--num-processes', str(self.jobs), '--timeout-multiplier', LONG_TIMEOUTS if self.long else TIMEOUTS,
-                *wrapper, *self.names]
+                *(['--wrapper', self.wrapper] if self.wrapper else []), *self.names]
 
     def log(self) -> Path:
-        wrapper = '-valgrind' if self.stage.name == 'valgrind' else ''
+        wrapper = '-' + os.path.basename(shlex.split(self.wrapper)[0]) if self.wrapper else ''
         return ROOT / self.stage.build / 'meson-logs' / f'{self.logbase}{wrapper}.json'
+
+    def results(self, status: int) -> list[Test]:
+        """One is added for each test that has none, and if meson has failed for a reason that none gives."""
+        tests = read_log(self.log())
+        finished = set(map(short_name_of, tests))
+        tests += [failure(name, 'it did not finish') for name in self.names if name not in finished]
+        if unexplained(tests, status):
+            tests.append(failure('meson test', f'it ended with {status}, although no test failed'))
+        return tests
+
+
+def run_tests(stage: Stage, tests: list[Test], jobs: int | None = None, wrapper: str = '') -> list[Test]:
+    """Tests that only compute run beside those with real processes, and take the time that these leave."""
+    computing = [test['name'] for test in tests if suites_of(test) & (IN_PROCESS | NOT_OUR_C)]
+    waiting = [test['name'] for test in tests if test['name'] not in computing]
+    runs = [(['nice'], Run(stage, computing, jobs or CORES, f'{stage.name}-computing', wrapper=wrapper)),
+            ([], Run(stage, waiting, jobs or WAITING_PER_CORE * CORES, f'{stage.name}-waiting', wrapper=wrapper))]
+    sys.stdout.flush()
+    # On a terminal, each meson would draw its progress over the other's.
+    with subprocess.Popen(['cat'], stdin=subprocess.PIPE) as output:
+        started = []
+        for prefix, run in runs:
+            run.log().unlink(missing_ok=True)
+            if run.names:  # without any, meson would run all
+                started.append((run, subprocess.Popen(prefix + run.command(), cwd=ROOT, env=stage.environment(),
+                                                      stdin=subprocess.DEVNULL, stdout=output.stdin)))
+        return [result for run, process in started for result in run.results(process.wait())]

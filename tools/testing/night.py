@@ -4,8 +4,8 @@ from dataclasses import dataclass, field
 
 from . import budget as clock
 from .budget import Budget
-from .meson import build_command, targets_of
-from .pieces import FUZZERS, MesonPiece, Piece, fuzz_pieces, is_chosen, meson_pieces
+from .meson import build_command, is_chosen, targets_of
+from .pieces import FUZZERS, MesonPiece, Piece, fuzz_pieces, meson_pieces
 from .record import Record, path_of
 from .results import Counts, say, stage_line
 from .schedule import HOUR, Schedule
@@ -42,11 +42,10 @@ class Night:
     only: list[str] = field(default_factory=list)  # patterns of tests and targets
     jobs: int = CORES  # pieces at a time
     fuzz_seconds: float = HOUR  # for all targets together
-    recorded: bool = True
     shard: tuple[int, int] = 1, 1  # this machine's number, and how many share each stage
 
     def record(self, stage: Stage) -> Record:
-        return Record(path_of(stage, stage.environment(nightly=True)) if self.recorded else None)
+        return Record(path_of(stage, stage.environment()))
 
     def forget(self, stage: Stage) -> None:
         record = self.record(stage)
@@ -62,11 +61,10 @@ class Night:
     def build(self, stage: Stage, due: list[Piece]) -> bool:
         """False: the budget was over first."""
         names = [name for piece in due if isinstance(piece, MesonPiece) for name in piece.tests]
-        targets = [] if stage.builds_all and not self.only else targets_of(stage, names)
-        return not names or self.budget.call(build_command(stage, *targets))
+        return not names or self.budget.call(build_command(stage, *targets_of(stage, names)))
 
     def run(self, stage: Stage) -> Outcome:
-        began, outcome, env = clock.now(), Outcome(stage), stage.environment(nightly=True)
+        began, outcome, env = clock.now(), Outcome(stage), stage.environment()
         try:
             record = self.record(stage)
             if (pieces := self.cut(stage, env)) is not None:

@@ -3,19 +3,13 @@ import math
 import re
 import subprocess
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
 from dataclasses import dataclass, field
-from fnmatch import fnmatchcase
 from pathlib import Path
 
-from .meson import ROOT, Run, tests_of
-from .results import Test, read_log, unexplained
-from .stages import Stage
+from .meson import ROOT, VALGRIND, WAITING_PER_CORE, Run, is_chosen, tests_of
+from .results import Test
+from .stages import CORES, INTEROP, Stage
 
-SWARM_SEEDS = 100  # of a piece; under ASan a seed takes some seconds
-LIARS_SEEDS, LIARS_FULL = 2500, 10000  # of a piece, and in all; a piece must meet every rare event
-WRITES = 1_000_000
-SOAK_MINUTES = 40  # a shorter soak cannot tell whether memory is flat
 FUZZERS = ('test/fuzz/fuzz', 'test/fuzz/fuzz_replay')
 FUZZ_SECONDS_MAX = 3000
 FUZZ_RESERVE = 15  # seconds of the budget, to find that the build is up to date
@@ -25,7 +19,7 @@ FUZZ_OVERHEAD = 3  # seconds to make a target's first inputs, and to start and e
 @dataclass
 class Piece(ABC):
     stage: Stage
-    name: str  # a test or fuzz target, then which part of it
+    name: str  # a test or fuzz target, then which run or share of it
     env: dict[str, str] = field(default_factory=dict)  # besides the stage's
     seconds: float = 0  # it is known to take at least these
     alone: bool = False  # no other piece may run beside it
@@ -60,15 +54,15 @@ class MesonPiece(Piece):
     tests: list[str] = field(default_factory=list)
 
     def run(self) -> Run:
-        return Run(self.stage, self.tests, self.stage.jobs(), not self.stage.sampled, self.log_name())
+        return Run(self.stage, self.tests, WAITING_PER_CORE * CORES, self.log_name(), long=self.stage.name != 'repeat',
+                   wrapper=VALGRIND if self.stage.name == 'valgrind' else '')
 
     def prepare(self) -> list[str]:
         self.run().log().unlink(missing_ok=True)
         return self.run().command()
 
     def results(self, status: int) -> list[Test]:
-        tests = read_log(self.run().log())
-        return tests + [self.result('ERROR', status)] if not tests or unexplained(tests, status) else tests
+        return self.run().results(status)
 
 
 @dataclass
@@ -90,52 +84,14 @@ class FuzzPiece(Piece):
         return f', {runs[1].decode() if runs else "?"} inputs, nothing found'
 
 
-def is_chosen(name: str, only: list[str]) -> bool:
-    """Whether one of the patterns, if there are any, names this piece's test or target."""
-    return not only or any(fnmatchcase(name.split()[0], pattern) for pattern in only)
-
-
-def ranges(first: int, last: int, size: int) -> Iterator[tuple[int, int]]:
-    return ((start, min(start + size - 1, last)) for start in range(first, last + 1, size))
-
-
-def test_pieces(stage: Stage, test: Test, env: dict[str, str]) -> Iterator[Piece]:
-    name = test['name']
-    if name == 'swarm_1':  # it and swarm_2 are the odd and the even seeds; ranges take the place of both
-        for a, b in ranges(int(env.get('SIM_FROM') or 1), int(env['SIM_SEEDS']), SWARM_SEEDS):
-            yield MesonPiece(stage, f'swarm_range {a}-{b}', {'SIM_FROM': str(a), 'SIM_SEEDS': str(b)},
-                             tests=['swarm_range'])
-    elif stage.name in ('liveness', 'pairs'):
-        for a, b in ranges(int(env.get('SIM_FROM') or 1), int(env['SIM_SEEDS']), SWARM_SEEDS):
-            yield MesonPiece(stage, f'{name} {a}-{b}', {'SIM_FROM': str(a), 'SIM_SEEDS': str(b)}, tests=[name])
-    elif name == 'liars_raft_four_full':
-        for a, b in ranges(int(env.get('LIARS_FROM') or 1), int(env.get('LIARS_SEEDS') or LIARS_FULL), LIARS_SEEDS):
-            yield MesonPiece(stage, f'{name} {a}-{b}', {'LIARS_FROM': str(a), 'LIARS_SEEDS': str(b)}, tests=[name])
-    elif stage.name in ('team', 'operators'):
-        for seed in range(1, int(env[f'{stage.name.upper()}_SEEDS']) + 1):
-            yield MesonPiece(stage, f'{name} {seed}', {'MK_SEED': str(seed)}, tests=[name])
-    elif stage.name == 'writes':
-        for a, b in ranges(1, int(env['LEDGER_WRITES']), WRITES):
-            yield MesonPiece(stage, f'{name} {a}-{b}', {'LEDGER_WRITES': str(b - a + 1)}, alone=True, tests=[name])
-    elif stage.name == 'soak':
-        total = float(env['SOAK_MINUTES'])
-        minutes = min(total, SOAK_MINUTES)
-        for part in range(1, math.ceil(total / SOAK_MINUTES) + 1):
-            yield MesonPiece(stage, f'{name} {part}', {'SOAK_MINUTES': f'{minutes:g}'}, 60 * minutes, alone=True,
-                             tests=[name])
-    elif name != 'swarm_2':
-        yield MesonPiece(stage, name, alone=stage.jobs() == 1 or not test['is_parallel'], tests=[name])
-
-
 def meson_pieces(stage: Stage, env: dict[str, str], only: list[str]) -> list[Piece]:
     """The stage's build directory must be configured."""
-    tests = {test['name']: test for test in tests_of(stage)}
+    tests = tests_of(stage, only)
     if stage.name != 'repeat':
-        return [p for test in tests.values() for p in test_pieces(stage, test, env) if is_chosen(p.name, only)]
-    names = [name for name in tests if is_chosen(name, only)]
+        return [MesonPiece(stage, test['name'], alone=stage is INTEROP or not test['is_parallel'], tests=[test['name']]) for test in tests]
     # Runs of a few tests are other pieces than runs of all.
-    return [MesonPiece(stage, ' '.join([*(only or ['quick']), str(run)]), alone=True, tests=names)
-            for run in range(1, int(env['REPEAT_RUNS']) + 1) if names]
+    return [MesonPiece(stage, ' '.join([*(only or ['quick']), str(run)]), alone=True, tests=[test['name'] for test in tests])
+            for run in range(1, int(env['REPEAT_RUNS']) + 1) if tests]
 
 
 def fuzz_pieces(stage: Stage, env: dict[str, str], only: list[str], seconds: float, jobs: int) -> list[Piece]:

@@ -37,11 +37,10 @@ def path_of(stage: Stage, env: dict[str, str]) -> Path:
 
 
 class Record:
-    def __init__(self, path: Path | None) -> None:
-        """Without a path it starts empty and is not kept."""
+    def __init__(self, path: Path) -> None:
         self.path = path
         self.tries: list[Try] = []
-        for line in path.read_text('utf-8', 'replace').splitlines() if path and path.exists() else []:
+        for line in path.read_text('utf-8', 'replace').splitlines() if path.exists() else []:
             try:
                 fields = json.loads(line)
             except ValueError:
@@ -51,16 +50,14 @@ class Record:
 
     def add(self, one: Try) -> None:
         self.tries.append(one)
-        if self.path:
-            self.path.parent.mkdir(exist_ok=True)
-            with self.path.open('a', encoding='utf-8') as f:
-                f.write('\n' + json.dumps(asdict(one)))  # the break comes first, to end a torn line
+        self.path.parent.mkdir(exist_ok=True)
+        with self.path.open('a', encoding='utf-8') as f:
+            f.write('\n' + json.dumps(asdict(one)))  # the break comes first, to end a torn line
 
     def forget(self, pieces: set[str]) -> None:
         kept = [one for one in self.tries if one.piece not in pieces]
         self.tries = []
-        if self.path:
-            self.path.unlink(missing_ok=True)
+        self.path.unlink(missing_ok=True)
         for one in kept:
             self.add(one)
 

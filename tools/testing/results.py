@@ -97,6 +97,10 @@ def skips_of(test: Test) -> list[str]:
     return [next((line for line in lines if re.search(r'#\s*skip|(^|: )skipped', line, re.I)), 'no reason given')]
 
 
+def failure(name: str, why: str) -> Test:
+    return {'name': name, 'result': 'ERROR', 'stderr': why}
+
+
 def show_failure(test: Test) -> None:
     status = f' (status {test["returncode"]})' if 'returncode' in test else ''
     print(f'\n--- {name_of(test)}: {test["result"]}{status}')
@@ -105,7 +109,7 @@ def show_failure(test: Test) -> None:
         if stream == 'stdout':
             lines = [x for x in lines if not x.startswith('ok ')]
         if len(lines) > TAIL:
-            print(f'    ... {len(lines) - TAIL} lines before, see testlog.json')
+            print(f'    ... {len(lines) - TAIL} lines before, see meson-logs in the build folder')
         for line in lines[-TAIL:]:
             print('    ' + line)
     sys.stdout.flush()

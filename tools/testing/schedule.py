@@ -8,7 +8,7 @@ from . import budget as clock
 from .budget import POLL, Budget, start, stop
 from .pieces import Piece
 from .record import Record, Try
-from .results import Counts, Test, as_minutes, count_test, name_of, say, summarise
+from .results import Counts, Test, as_minutes, count_test, say, short_name_of, summarise
 
 HOUR = 3600
 MARGIN = 1.1  # a piece that was stopped is tried again only with this much more time than it had
@@ -86,13 +86,13 @@ class Schedule:
                 self.end(one, one.piece.results(one.process.returncode))
             elif one.seconds() > HOUR + one.piece.seconds:
                 stop(one.process)
-                say(f'{one.piece.name} has run for more than an hour: it hangs, or must be cut in tools/testing/pieces.py')
+                say(f'{one.piece.name} has run for more than an hour: it hangs, or must be divided in its meson.build')
                 self.end(one, [one.piece.result('TIMEOUT', one.process.returncode)])
 
     def end(self, one: Running, tests: list[Test]) -> None:
         self.running.remove(one)
         piece, counts = one.piece, summarise(tests)
-        failed = [name_of(test).rpartition(' / ')[2] for test in tests if count_test(test).failed]
+        failed = [short_name_of(test) for test in tests if count_test(test).failed]
         self.record.add(Try(piece.name, one.seconds(), counts, failed))
         say(f'{len(self.pieces) - len(self.left())}/{len(self.pieces)} {piece.name}: {counts.line()}'
             f'{"" if failed else piece.remark()}, {as_minutes(one.seconds())}')

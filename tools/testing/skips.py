@@ -10,7 +10,6 @@ ALLOWED = {
     ('install', 'this Python searches nowhere below the prefix'),  # the case applies only to the system's own Python
     ('live_broker', 'apertium-eng-spa is missing'),  # `make nightly` installs that translator, and runs the case
     ('live_gateway_http', 'needs TEST_LONG=1'),  # `make nightly` runs it
-    ('wasm_guests', 'a_host_without_the_promised_memory_halts'),  # it cannot run under a sanitizer, so `quick` runs it
 }
 
 

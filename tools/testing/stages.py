@@ -1,12 +1,13 @@
 """Which tests a stage runs, in which build, and with which variables: docs/development/testing.md."""
+import functools
 import os
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from . import costs
 from .results import Test
 
 CORES = len(os.sched_getaffinity(0))
-TESTS_PER_CORE = 3  # tests of real processes wait most of the time
-RELEASES = 'ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0'
 
 # What `make test` samples and what `make nightly` plays, unless the environment says otherwise.
 SAMPLE = {'SIM_SEEDS': '24', 'SWEEP_STRIDE': '7', 'FUZZ_ROUNDS': '50'}
@@ -20,121 +21,82 @@ SANITIZER_ENV = {
     'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1:die_after_fork=0',
 }
 
-# The scenarios that also run with majority trust on Raft, as committees do until their last host of 0.5.0 is upgraded.
-ON_RAFT = ('admission', 'busy', 'certified', 'clients', 'code', 'ended', 'epochs', 'erasure', 'headroom', 'install', 'leaders', 'one_member',
-           'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'scenario_skips', 'scenario_yielding', 'seals', 'trips',
-           'unlisted', 'writes')
+UNMEASURED = {'interop', 'nightly', 'long', 'swarm'}  # these suites take hours, and have no rows in the table
+IN_PROCESS = {'unit', 'sim', 'fuzz'}  # these suites start no node, and so are cheap to sanitize
+NOT_OUR_C = {'static', 'model'}  # instrumenting the product cannot change their verdicts
 
-# The slow tests that CI runs, because they guard against lost data, wrong or forged results, and escapes from the sandbox.
-CRITICAL = (
-    'model',
-    'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
-    'live_kills', 'live_disks', 'live_ledger',
-    'on_raft_swarm', 'liars_raft_four', 'liars_raft_three',
-    'swarm_trust', 'swarm_switch', 'liars_simplex_four', 'liars_simplex_three', 'live_dishonest',
-    *(f'on_raft_{name}' for name in ON_RAFT),
-    'live_large_run_c_native_ulimit_simplex', 'live_burst_ulimit_raft',
-    'live_wasm_sandbox', 'live_wasm_bursts',
-    'python_threads', 'python_pauses', 'python_reads_besidealiar',
-    'live_package',
-    'web_pages',
-    'live_club',
-    'rust_lint',
-    'check-includes',
-)
+table = functools.cache(costs.read)
 
-# Each of these takes 20 seconds or far more of a slow processor under the sanitizers. CI runs them only without,
-# and the stage `asan` with.
-SLOW_WHEN_SANITIZED = (
-    'board_archive_model', 'board_aside', 'board_edits', 'board_erase', 'board_plans', 'compute_revision', 'rotation_year',
-    'generated_four', 'generated_planted', 'generated_scenarios', 'generated_seven', 'liveness_trust',
-    'raft_skips_preempted', 'raft_skips_sample', 'simplex_skips_preempted', 'simplex_skips_sample',
-    *(f'scenario_{name}' for name in (
-        'busy', 'carry', 'code', 'comeback', 'counts', 'dishonest', 'distance', 'epochs', 'file_holders', 'files', 'following', 'freed',
-        'headroom', 'health', 'install', 'journal', 'journal_liars', 'leaders', 'pace', 'queries', 'removal', 'reserved', 'results',
-        'retention', 'role', 'simplex', 'simplex_recovery', 'skips', 'switch', 'trips', 'unlisted', 'versions', 'writes', 'yielding')),
-)
+
+def suites_of(test: Test) -> set[str]:
+    return {suite.rpartition(':')[2] for suite in test['suite']}
+
+
+def cost_of(test: Test) -> costs.Cost:
+    return table().get(test['name'], costs.Cost())
+
+
+def place_of(test: Test) -> str:
+    """`quick`, `ci`, `slow`, or one of UNMEASURED."""
+    suites = suites_of(test)
+    if suites & UNMEASURED:
+        return min(suites & UNMEASURED)
+    place = cost_of(test).place()
+    return 'ci' if 'lint' in suites and place == 'slow' else place
+
+
+def ci_stage_of(test: Test) -> str | None:
+    """The one stage in which CI runs it."""
+    if place_of(test) not in ('quick', 'ci'):
+        return None
+    suites = suites_of(test)
+    return 'lint' if 'lint' in suites else 'sanitized' if suites & IN_PROCESS and cost_of(test).can_be_sanitized() else 'ci'
+
+
+def is_repeated(test: Test) -> bool:
+    """Whether `make nightly` runs it at full size, and in its other builds."""
+    return place_of(test) in ('quick', 'ci', 'slow', 'nightly') and 'rust' not in suites_of(test)
 
 
 @dataclass(frozen=True)
 class Stage:
     name: str
+    has: Callable[[Test], object]
     build: str = 'build'
-    suites: tuple[str, ...] = ()  # it runs only these
-    without: tuple[str, ...] = ()  # suites that it leaves out
-    tests: tuple[str, ...] = ()  # it runs these and no others
-    omits: tuple[str, ...] = ()  # tests that it leaves out
-    defaults: dict[str, str] = field(default_factory=dict)  # of its variables
-    sampled: bool = False
-    builds_all: bool = False  # else only what its tests say that they need
+    defaults: dict[str, str] = field(default_factory=lambda: SAMPLE)  # of its variables
 
-    def has(self, test: Test, suite: str | None = None) -> bool:
-        """Whether the stage runs this test; `suite` is that of --suite."""
-        suites = {s.split(':')[-1] for s in test['suite']}
-        if self.tests:
-            return test['name'] in self.tests
-        if test['name'] in self.omits:
-            return False
-        with_own_stage = ('interop', 'rust', *(('checks', 'heavy', 'nightly') if self.sampled else ()))
-        if suites & {'alone', *self.without} or any((own in suites) != (self.name == own) for own in with_own_stage):
-            return False
-        return suite in suites if suite else bool(suites.intersection(self.suites or suites))
-
-    def jobs(self) -> int:
-        """Tests at a time."""
-        return TESTS_PER_CORE * CORES if self.sampled else 1 if self.name == 'interop' else CORES
-
-    def environment(self, nightly: bool = False) -> dict[str, str]:
-        defaults = {**(SAMPLE if self.sampled else FULL if nightly else {}), **self.defaults}
-        env = {**os.environ, **{k: os.environ.get(k) or v for k, v in defaults.items()}, **SANITIZER_ENV}
-        if self.name == 'valgrind':
-            env['MK_VALGRIND'] = '1'
-        if self.name == 'swarm':
-            env['SIM_SEEDS'] = env['SWARM_SEEDS']
-        if self.name == 'plain' and nightly:
-            env['TEST_LONG'] = '1'
-        return env
+    def environment(self) -> dict[str, str]:
+        return {**os.environ, **{k: os.environ.get(k) or v for k, v in self.defaults.items()}, **SANITIZER_ENV}
 
 
-STAGES = {stage.name: stage for stage in (
-    Stage('quick', sampled=True, builds_all=True),
-    Stage('checks', sampled=True),
-    Stage('critical', tests=CRITICAL, sampled=True),
-    Stage('heavy', sampled=True),
-    Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), omits=SLOW_WHEN_SANITIZED, sampled=True),
-    Stage('coverage', 'build-coverage', without=('static', 'model'), sampled=True, builds_all=True),
-    Stage('rust'),
-    Stage('interop'),
-    Stage('plain', builds_all=True),
-    # A sanitizer cannot change the verdict of a linter or of Spin, and makes each seed much slower.
-    Stage('asan', 'build-asan', without=('static', 'model'), defaults={'SIM_SEEDS': '100'}, builds_all=True),
-    Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
-    Stage('valgrind', suites=('unit',), builds_all=True),
-    Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
-    Stage('liveness', tests=('liveness_default_range', 'liveness_trust_range', 'on_raft_liveness_range'), defaults={'SIM_SEEDS': '5000'}),
-    Stage('pairs', tests=('pairs_range',), defaults={'SIM_SEEDS': '1000'}),
-    Stage('liars', tests=(*(f'liars_raft_{mode}_full' for mode in ('four', 'seven', 'three', 'honest', 'switch')),
-                          *(f'liars_simplex_{mode}_full' for mode in ('four', 'seven', 'three')))),
-    Stage('generated', tests=('generated_full_four_1', 'generated_full_four_2', 'generated_full_seven')),
-    Stage('histories', tests=('porcupine_raft', 'porcupine_leases', 'porcupine_simplex')),
-    Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
-    Stage('caps', tests=('caps_odd', 'caps_even')),
-    Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
-    Stage('differential', tests=tuple(f'released_differential_{name}' for name in (*RELEASES, 'finds'))),
-    Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
-    Stage('operators', tests=('operators_year',), defaults={'OPERATORS_SEEDS': '5'}),
-    Stage('soak', tests=('live_soak', 'live_soak_trust'), defaults={'SOAK_MINUTES': '40'}),
-    Stage('writes', tests=('live_ledger', 'live_ledger_trust'),
-          defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
-    Stage('package', tests=('packages', 'source_install', 'pinned_sources'), defaults={'TEST_PACKAGES': '1'}),
-    Stage('day', tests=('live_day',), defaults={'SOCIETY_MINUTES': '1440', 'SLOT': '15', 'PATIENCE': '180'}),
-    Stage('fuzz', 'build-fuzz'),
-    Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
-)}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'generated', 'histories', 'year', 'caps',
-           'released', 'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+def by_name(*stages: Stage) -> dict[str, Stage]:
+    return {stage.name: stage for stage in stages}
+
+
+# tools/run-tests runs these.
+STAGES = by_name(
+    Stage('quick', lambda test: place_of(test) == 'quick'),
+    Stage('lint', lambda test: ci_stage_of(test) == 'lint'),
+    Stage('sanitized', lambda test: ci_stage_of(test) == 'sanitized', 'build-asan'),
+    Stage('ci', lambda test: ci_stage_of(test) == 'ci'),
+    Stage('slow', lambda test: place_of(test) == 'slow'),
+    Stage('coverage', lambda test: ci_stage_of(test) and not suites_of(test) & NOT_OUR_C, 'build-coverage'),
+)
+# tools/nightly runs these, in pieces.
+NIGHTLY = by_name(
+    Stage('plain', is_repeated, defaults={**FULL, 'TEST_LONG': '1'}),
+    Stage('long', lambda test: place_of(test) == 'long', defaults={**FULL, 'SOCIETY_MINUTES': '45'}),
+    Stage('swarm', lambda test: place_of(test) == 'swarm', 'build-release', FULL),
+    Stage('asan', lambda test: is_repeated(test) and not suites_of(test) & NOT_OUR_C, 'build-asan', {**FULL, 'SIM_SEEDS': '100'}),
+    Stage('tsan', lambda test: is_repeated(test) and suites_of(test) & {'unit', 'live'}, 'build-tsan', FULL),
+    Stage('valgrind', lambda test: is_repeated(test) and 'unit' in suites_of(test), defaults={**FULL, 'MK_VALGRIND': '1'}),
+    Stage('fuzz', lambda test: False, 'build-fuzz', {}),
+    Stage('repeat', STAGES['quick'].has, defaults={**SAMPLE, 'REPEAT_RUNS': '20'}),
+)
+INTEROP = Stage('interop', lambda test: place_of(test) == 'interop', defaults=FULL)
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
-VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'INTEROP_PROGRAMS',
-             'LEDGER_FAULT_S', 'LEDGER_WRITES', 'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
-             'SOAK_MINUTES', 'SOAK_RATE', 'SWARM_DAYS', 'TEST_LONG', 'YEAR_CAP', 'YEAR_CLIENT', 'YEAR_EVENTS', 'YEAR_LONG', 'YEAR_WHEEL')
+VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'INTEROP_PROGRAMS',
+             'LEDGER_FAULT_S', 'LEDGER_WRITES', 'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
+             'SOAK_MINUTES', 'SOAK_RATE', 'SOCIETY_MINUTES', 'SWARM_DAYS', 'TEST_LONG', 'YEAR_CAP', 'YEAR_CLIENT', 'YEAR_EVENTS', 'YEAR_LONG',
+             'YEAR_WHEEL')

@@ -18,9 +18,9 @@ if get_option('buildtype') not in ['release', 'minsize']
 endif
 test('generated_steps', python, args: [files('check_steps.py', '../../../src/reader/wire.h', 'kinds.h')], suite: 'sim')
 foreach name, args : {'four_1': ['4', '1', '2500'], 'four_2': ['4', '2501', '2500'], 'seven': ['7', '1', '500']}
-  test('generated_full_' + name, swarm_generated, args: args, protocol: 'tap', suite: ['sim', 'alone'], timeout: 7200)
+  test('generated_full_' + name, swarm_generated, args: args, protocol: 'tap', suite: ['sim', 'long'], timeout: 7200)
 endforeach
 if python_loads_library
   test('live_generated', python, args: [apart, files('live_generated.py'), coalition_exe, generated_ffi], depends: mosaik_ffi,
-       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 900)
 endif

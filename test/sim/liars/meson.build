@@ -5,18 +5,25 @@ swarm_liars = executable('swarm_liars',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: [cheap_signatures, '-Wl,--wrap=mk_simplex_new,--wrap=mk_member_send,--wrap=mk_member_send_all'])
 foreach mode : ['four', 'seven', 'three', 'honest', 'switch']
-  test('liars_raft_' + mode, swarm_liars, args: [mode], env: ['SIM_RAFT=1'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
-  test('liars_raft_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_RAFT=1'], protocol: 'tap',
-       suite: ['sim', 'alone'], timeout: 14400)
+  test('liars_raft_' + mode, swarm_liars, args: [mode], env: ['SIM_RAFT=1'], protocol: 'tap', suite: 'sim', timeout: 900)
+  if mode != 'four'
+    test('liars_raft_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_RAFT=1'], protocol: 'tap',
+         suite: ['sim', 'long'], timeout: 14400)
+  endif
+endforeach
+# All its seeds would take more than an hour. Each part must meet every rare event.
+foreach first : range(1, 10000, 2500)
+  test(f'liars_raft_four_from_@first@', swarm_liars, args: ['four', '--full'], protocol: 'tap', suite: ['sim', 'long'], timeout: 14400,
+       env: ['SIM_RAFT=1', f'LIARS_FROM=@first@', 'LIARS_SEEDS=@0@'.format(first + 2499)])
 endforeach
 foreach mode : ['four', 'seven', 'three']
   test('liars_simplex_' + mode, swarm_liars, args: [mode], protocol: 'tap',
-       suite: ['sim', 'heavy'], timeout: 900)
+       suite: 'sim', timeout: 900)
   test('liars_simplex_' + mode + '_full', swarm_liars, args: [mode, '--full'],
-       protocol: 'tap', suite: ['sim', 'alone'], timeout: 14400)
+       protocol: 'tap', suite: ['sim', 'long'], timeout: 14400)
 endforeach
 test('liars_simplex_honest', swarm_liars, args: ['honest'], protocol: 'tap',
-     suite: ['sim', 'heavy'], timeout: 900)
+     suite: 'sim', timeout: 900)
 # A liar withheld its block from one member, and then ignored that member's request for it.
 test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], suite: 'sim')
 # Two members fetched a snapshot, since the others had already dropped a block that a liar withheld.

@@ -11,9 +11,11 @@ pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.
 test('pairs', pairs, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=6'], suite: 'sim', timeout: 900)
 # Each of these has shown a bug.
 test('pairs_regressions', pairs, args: ['9', '16', '26', '27', '43', '50', '88', '191', '265', '354', '388'], protocol: 'tap',
-     suite: ['sim', 'heavy'], timeout: 900)
+     suite: 'sim', timeout: 900)
 # Their second change is a recovery.
 test('pairs_recoveries', pairs, args: ['400', '404', '408', '412', '416', '420', '424', '548'], protocol: 'tap', suite: 'sim', timeout: 900)
-test('pairs_programs', pairs, args: ['7', '14', '21', '28', '35', '42', '49', '56'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
-# tools/nightly runs this once for each range of seeds.
-test('pairs_range', pairs, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
+test('pairs_programs', pairs, args: ['7', '14', '21', '28', '35', '42', '49', '56'], protocol: 'tap', suite: 'sim', timeout: 900)
+foreach first : range(1, 1000, 100)
+  test(f'pairs_from_@first@', pairs, protocol: 'tap', env: [f'SIM_FROM=@first@', 'SIM_SEEDS=@0@'.format(first + 99)],
+       suite: ['sim', 'long'], timeout: 3600)
+endforeach

@@ -16,7 +16,7 @@ test('skips_later_term', swarm_skips, args: ['--seed', '571', '--liar'], env: on
 test('skips_second_snapshot', swarm_skips, args: ['--seed', '1590', '--liar'], env: on_raft, suite: 'sim')
 # A replay foresaw a skip by the vote of a disk that was then replaced.
 test('skips_unseated_vote', swarm_skips, args: ['--seed', '982'], env: on_raft, suite: 'sim')
-test('raft_skips_200', swarm_skips, protocol: 'tap', env: on_raft + ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: ['sim', 'heavy'],
+test('raft_skips_200', swarm_skips, protocol: 'tap', env: on_raft + ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: 'sim',
      timeout: 900)
 test('skips_planted', swarm_skips, args: ['--hunt'], protocol: 'tap', env: on_raft, suite: ['sim', 'nightly'], timeout: 1800)
 foreach name, args : {'raft_skips_2100': [], 'raft_skips_2100_liar': ['--liar']}
@@ -29,7 +29,7 @@ foreach name, source : {'scenario_skips': 'scenarios.c', 'scenario_yielding': 'y
                    dependencies: [mosaik_dep, sim_dep, cmocka_dep])
   test(name, exe, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
   test('on_raft_' + name, exe, protocol: 'tap', env: on_raft + ['CMOCKA_MESSAGE_OUTPUT=TAP'],
-       suite: ['sim', 'heavy'], timeout: 600)
+       suite: 'sim', timeout: 600)
 endforeach
 test('simplex_skips_sample', swarm_skips, protocol: 'tap', suite: 'sim', timeout: 900)
 test('simplex_skips_1000', swarm_skips, protocol: 'tap', env: ['SKIPS_SEEDS=1000'],
@@ -40,7 +40,7 @@ test('skips_rules', executable('skips_rules', 'jobs.c', 'outcomes.c', 'rules.c',
                                '../liars/signatures.c', '../liars/usurp.c', include_directories: inc,
                                dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures),
      protocol: 'tap', env: on_raft, suite: 'sim', timeout: 600)
-test('skips_switch', swarm_skips, args: ['--switch'], protocol: 'tap', env: on_raft + ['SKIPS_SEEDS=40'], suite: ['sim', 'heavy'], timeout: 900)
+test('skips_switch', swarm_skips, args: ['--switch'], protocol: 'tap', env: on_raft + ['SKIPS_SEEDS=40'], suite: 'sim', timeout: 900)
 foreach prefix, ordering : {'raft_': on_raft, 'simplex_': []}
   test(prefix + 'skips_preempted', swarm_skips, protocol: 'tap', env: ordering + ['SIM_PREEMPT=1', 'SKIPS_SEEDS=16'],
        suite: 'sim', timeout: 900)
