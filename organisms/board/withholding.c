@@ -7,6 +7,8 @@
 #include "board/aside.h"
 #include "board/words.h"
 
+#include <internal/assert.h>
+
 #include <string.h>
 
 #define WITHHOLDING_DAYS_TO_1970 719468u /* from the first of March of the year 0 */

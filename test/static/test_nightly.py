@@ -62,7 +62,7 @@ subdir('test/fuzz')
 endforeach
 ''',
     'test/fuzz/both': FUZZ,
-    **dict.fromkeys(['tools/setup', 'tools/deps', 'tools/npm', 'tools/outside', 'tools/client-wasm'], '#!/bin/sh\n'),
+    **dict.fromkeys(['tools/setup', 'tools/check-toolchain', 'tools/deps', 'tools/npm', 'tools/outside', 'tools/client-wasm'], '#!/bin/sh\n'),
 }
 WITH_OUR_CLOCK = '''import os, runpy, sys
 sys.path.insert(0, 'tools')
