@@ -200,7 +200,7 @@ counts:
 
 lint-tools:
 	@tools/setup test npm format lint
-	@tools/npm install lint web club
+	@tools/npm install lint web club operations
 	@tools/outside install linters
 
 # Tests have no network, so the browser's client is built once before them, which fetches its compiler and libraries.
