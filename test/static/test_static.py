@@ -280,8 +280,8 @@ def lint_finds_mistakes():
 
 
 def headers_compile_as_cplusplus():
-    """The headers of include/, without a warning."""
-    names = sorted(glob.glob('*/*.h', root_dir=os.path.join(ROOT, 'include')))
+    """The installed headers of include/, without a warning. The internal ones are C23."""
+    names = [name for top in ('mosaik', 'coalition') for name in sorted(glob.glob(f'{top}/*.h', root_dir=os.path.join(ROOT, 'include')))]
     p = subprocess.run(['c++', '-std=c++17', '-Wall', '-Werror', '-fsyntax-only', '-Iinclude', '-xc++', '-'],
                        input=''.join(f'#include <{name}>\n' for name in names), cwd=ROOT,
                        capture_output=True, text=True, check=False)
