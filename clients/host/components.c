@@ -13,6 +13,8 @@
 #include <coalition/bind.h>
 #include <coalition/members.h>
 #include <coalition/service.h>
+#include <internal/choices.h>
+#include <internal/hosted.h>
 #include <internal/bond_hosts.h>
 #include <internal/freed.h>
 #include <mosaik/cause.h>
@@ -296,6 +298,20 @@ static int components_open_service(struct adding *a, const struct coa_service *s
     return rv;
 }
 
+/* A stored committee keeps its file, whatever that omits. A rotation checks the files of a release.
+ */
+static int components_check_choices(const struct adding *a, const struct coa_chooser *c,
+                                    const struct mk_roster *first, struct mk_str name,
+                                    struct mk_fault *fault)
+{
+    if (a->use.founds_at == NULL || a->use.released || a->c->replica ||
+        !mk_roster_has(first, mk_network_peer(a->use.net)) ||
+        mk_hosted_has_log(a->use.node, &first->deployment) ||
+        mk_node_has_freed(a->use.node, &first->deployment))
+        return 0;
+    return coa_choices_check_new(c, name, a->use.founds_at, fault);
+}
+
 /** Passes the component to its user; roster is its first roster. */
 static int components_use(struct adding *a, const struct coa_service *service, struct coa_start *s,
                           const struct mk_roster *roster, struct mk_founding *founding,
@@ -360,6 +376,10 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     o->content_hash = ids.modules[kind].content_hash;
     o->acl = &body->acl;
     o->own_issuer = f->config.ticket_issuer != NULL ? ids.tickets_root : MK_ZERO_ID;
+    if (rv == 0)
+        rv = components_check_choices(a,
+                                      (const struct coa_chooser[]){coa_chooser_of_module(f, kind)},
+                                      &roster, o->label, fault);
     if (rv == 0)
         rv = components_follow(a, f, o->acl, fault);
     if (rv == 0)
@@ -496,7 +516,10 @@ static int components_add_organism(struct adding *a, struct mk_component_options
         o->label = f->config.name;
         o->content_hash = ids.content_hash;
         o->acl = &f->config.acl;
-        rv = components_know_others(a, f, fault);
+        rv = components_check_choices(a, (const struct coa_chooser[]){coa_chooser_of_organism(f)},
+                                      &roster, o->label, fault);
+        if (rv == 0)
+            rv = components_know_others(a, f, fault);
         if (rv == 0)
             rv = components_use(a, coa_organism_interface(f), &s, &roster, &founding, &f->notes, o,
                                 fault);
@@ -527,7 +550,12 @@ static int components_add_issuer(struct adding *a, struct mk_bytes record, struc
             fault, MK_EINVALID,
             "%s: the coalition file ships no ticket_issuer, or states no committee for it",
             a->config);
-    rv = load_settings(a->io, &s, &ticket_issuer_service, a->config, a->c, a->arena, fault);
+    /* An issuer keeps no log, so only the permission to found shows that it is new. */
+    if (a->use.founds_at != NULL && !a->use.released)
+        rv = coa_choices_check_new((const struct coa_chooser[]){coa_chooser_of_issuer(f)},
+                                   MK_STR("ticket_issuer"), a->use.founds_at, fault);
+    if (rv == 0)
+        rv = load_settings(a->io, &s, &ticket_issuer_service, a->config, a->c, a->arena, fault);
     if (rv != 0)
         return rv;
     o.root = ids.tickets_root;

@@ -44,8 +44,10 @@ struct component_use {
     /** If set, it may replace the chain of modules that an organism is opened with. */
     void (*choose_code)(void *arg, struct mk_ids *io, const struct code_places *at);
     struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
-    bool released;       /* the entry comes from a release, and not from the node file */
-    bool has_run;        /* elsewhere, so it is only joined, even by a node that may found others */
+    /** If set, the node listens at this HOST:PORT and may found what its own file lists. */
+    const char *founds_at;
+    bool released; /* the entry comes from a release, and not from the node file */
+    bool has_run;  /* elsewhere, so it is only joined, even by a node that may found others */
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

@@ -4,6 +4,7 @@
 #include "toml_out.h"
 
 #include <coalition/service.h>
+#include <internal/choices.h>
 #include <internal/code_key.h>
 #include <mosaik/text.h>
 
@@ -262,6 +263,7 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
             emit_module_field(out, type->fields[i], s.content);
         emit_acl(out, &body->acl, e->modules[kind].issuers);
         emit_anchors(out, &e->modules[kind]);
+        coa_choices_put_toml(out, &e->source->modules[kind].choices, &e->modules[kind].trust);
         emit_notes(out, &e->source->modules[kind]);
     }
     mk_arena_done(&arena);
@@ -315,6 +317,7 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
         coa_toml_text(out, "name", c->ticket_issuer->name);
         emit_acl(out, &c->ticket_issuer->acl, e->issuer.issuers);
         emit_anchors(out, &e->issuer);
+        coa_choices_put_toml(out, &e->source->issuer.choices, &e->issuer.trust);
     }
 }
 
@@ -367,6 +370,8 @@ void emit_organism(struct mk_buf *out, const struct coa_organism_file *f,
     if (o->network != NULL)
         emit_key_id(out, "network", o->network);
     emit_anchors(out, anchors);
+    if (anchors != NULL)
+        coa_choices_put_toml(out, &f->notes.choices, &anchors->trust);
     emit_notes(out, &f->notes);
     emit_publish(out, &f->publish);
     emit_acl(out, &o->acl, anchors != NULL ? anchors->issuers : (struct coa_foreign_issuers){0});

@@ -85,6 +85,7 @@ static bool present_identify(struct present_reading *r, struct present_component
     io->opened = f;
     io->organism = c.organism;
     io->reference = c.reference;
+    io->choices = c.choices;
     io->stable_id = c.reference.stable_id;
     io->deployment = c.reference.deployment;
     return rv == 0;

@@ -21,8 +21,9 @@ struct present_component {
     struct mk_reference reference;
     const struct coa_coalition_file *opened;  /* `file`, parsed */
     const struct coa_organism_file *organism; /* NULL for a module */
-    bool replica;                             /* it is no member */
-    bool has_successor;                       /* a rotation that is not complete yet replaces it */
+    struct coa_choices choices;
+    bool replica;       /* it is no member */
+    bool has_successor; /* a rotation that is not complete yet replaces it */
 };
 
 struct present {

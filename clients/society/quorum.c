@@ -1,31 +1,50 @@
 /* quorum.c - see quorum.h.
  *
- * An owner's consent is a file in its host's folder. That host then signs the raise (rosters.c),
- * and each committee makes it once a quorum of its members has signed. */
+ * An owner's consent is a file in its host's folder, which the host writes itself before a change
+ * of hosts that needs the raise, unless its owner has declined. That host then signs the raise
+ * (rosters.c), and each committee makes it once a quorum of its members has signed. */
 #include "quorum.h"
 #include "internal.h"
 #include "prompt.h"
 
 #include <internal/assert.h>
+#include <internal/cleanup.h>
 #include <internal/levels.h>
 #include <internal/output.h>
 
 #include <string.h>
 
 #define QUORUM_CONSENT "consent/two-thirds"
+#define QUORUM_DECLINED "consent/majority"
 
-static const char *quorum_path(struct mk_arena *a, const char *folder)
+static bool quorum_has(const char *folder, const char *name)
 {
-    return mk_arena_printf(a, "%s/" QUORUM_CONSENT, folder);
+    MK_AUTO_ARENA(a);
+
+    return door_path_exists(mk_arena_printf(&a, "%s/%s", folder, name));
 }
 
 bool society_quorum_is_wanted(const char *folder)
 {
-    struct mk_arena a = {0};
-    const bool wanted = door_path_exists(quorum_path(&a, folder));
+    return quorum_has(folder, QUORUM_CONSENT);
+}
 
-    mk_arena_done(&a);
-    return wanted;
+struct coa_choices society_quorum_choices(const char *folder)
+{
+    return (struct coa_choices){.keeps_majority = quorum_has(folder, QUORUM_DECLINED)};
+}
+
+int society_quorum_choose(struct mk_env *loop, const char *folder, bool two_thirds,
+                          struct mk_fault *reterr)
+{
+    MK_AUTO_ARENA(a);
+
+    mk_files_remove(
+        loop, mk_arena_printf(&a, "%s/%s", folder, two_thirds ? QUORUM_DECLINED : QUORUM_CONSENT),
+        0);
+    return mk_files_write(
+        loop, mk_arena_printf(&a, "%s/%s", folder, two_thirds ? QUORUM_CONSENT : QUORUM_DECLINED),
+        0, mk_str_bytes(two_thirds ? MK_STR("two-thirds\n") : MK_STR("majority\n")), reterr);
 }
 
 static bool quorum_host_has_raised(const struct mk_peer_status *status)
@@ -94,8 +113,7 @@ static int quorum_agree(struct coa_tool *t, const struct membership *m,
                         const struct mk_tolerance *now)
 {
     struct mk_fault fault;
-    const int rv = mk_files_write(t->loop, quorum_path(&t->arena, m->folder), 0,
-                                  mk_str_bytes(MK_STR("two-thirds\n")), &fault);
+    const int rv = society_quorum_choose(t->loop, m->folder, /* two_thirds= */ true, &fault);
 
     if (rv == 0 && !t->json)
         coa_tool_print(
@@ -119,6 +137,7 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
 {
     const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
     const size_t voters = quorum_count_voters(&hosts), then = adds ? voters + 1 : voters - 1;
+    const struct coa_choices choices = society_quorum_choices(m->folder);
     struct quorum_survey s = {society_tolerance(m, voters, (struct society_statuses){0})};
     struct mk_tolerance next = mk_tolerance_of(s.now.rule, then);
 
@@ -127,15 +146,10 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
     /* Otherwise both quorums give the same numbers, and no host need be asked. */
     if (mk_tolerance_gains_by_raise(&s.now) || mk_tolerance_gains_by_raise(&next))
         s = quorum_ask(t, m, &hosts);
-    next = mk_tolerance_of(s.now.rule, then);
+    next = mk_tolerance_of(coa_choices_next_rule(&choices, &s.now, then), then);
     coa_prompt_warn(&s.now, &next, quorum_print_warning, t);
-    if (!mk_tolerance_wants_raise(&s.now, &next) || society_quorum_is_wanted(m->folder))
-        return 0;
-    if (s.older == NULL && society_is_host(t, m->folder) && !t->json && mk_os_is_interactive() &&
-        coa_prompt_offer_raise(&next))
-        return quorum_agree(t, m, &s.now);
-    coa_tool_note(t, "warning: this change lets fewer hosts show two histories; their owners can "
-                     "make up for it with `coalition society quorum DIR two-thirds`");
+    if (next.rule > s.now.rule)
+        coa_tool_note(t, "note: with this change, two thirds of the hosts must sign");
     return 0;
 }
 
@@ -148,6 +162,7 @@ static int quorum_decide(struct coa_tool *t, const struct membership *m,
     const bool raised = s.now.rule == MK_TRUST_TWO_THIRDS;
     const struct mk_tolerance next = mk_tolerance_of(MK_TRUST_TWO_THIRDS, s.now.members);
     struct mk_buf text = {0};
+    struct mk_fault fault;
     int status = 0;
 
     if (raised && !agrees)
@@ -165,13 +180,15 @@ static int quorum_decide(struct coa_tool *t, const struct membership *m,
     }
     mk_buf_done(&text);
     if (!agrees)
-        mk_files_remove(t->loop, quorum_path(&t->arena, m->folder), 0);
+        status = coa_tool_fail(
+            t, society_quorum_choose(t->loop, m->folder, /* two_thirds= */ false, &fault), &fault);
     else if (!raised)
         status = quorum_agree(t, m, &s.now);
     if (status == 0 && t->json)
         web_print(t, json_pack("{s:b, s:b}", "agreed", agrees, "raised", raised));
-    else if (!agrees)
-        coa_tool_print(t, "Your host signs no raise any more. What it has signed may still count.");
+    else if (status == 0 && !agrees)
+        coa_tool_print(t, "Your host signs no raise, also when the hosts change. What it has "
+                          "signed may still count.");
     return status;
 }
 
@@ -184,7 +201,7 @@ int society_quorum(struct coa_tool *t)
     struct mk_fault skipped;
     int status = agrees || strcmp(word, "majority") == 0
                      ? society_open(t, &m, coa_tool_word(t, "DIR", 0))
-                     : coa_tool_misuse(t, "QUORUM must be two-thirds, or majority to withdraw");
+                     : coa_tool_misuse(t, "QUORUM must be two-thirds or majority");
 
     if (status == 0 && !society_is_host(t, m.folder))
         status = coa_tool_error(t, MK_EREFUSED,

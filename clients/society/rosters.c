@@ -156,12 +156,25 @@ static int rosters_propose(struct society_node *s, const struct mk_trust *trust,
 }
 
 /* 0: the raise is on its way, and comes before any change of hosts. */
-static int rosters_raise(struct society_node *s, const struct mk_hosted *c, struct mk_fault *reterr)
+static int rosters_raise(struct society_node *s, const struct mk_hosted *c,
+                         const struct membership_proposal *planned, size_t n,
+                         struct mk_fault *reterr)
 {
+    const struct mk_tolerance now = mk_tolerance_of(c->trust.rule, c->roster->peers.n);
     struct mk_fault why = {{0}};
     int rv;
 
-    if (c->trust.rule != MK_TRUST_MAJORITY || !society_quorum_is_wanted(s->o.folder))
+    if (c->trust.rule != MK_TRUST_MAJORITY)
+        return MK_ENOTFOUND;
+    /* The consent is stored, since the change itself may reach its quorum first. */
+    for (size_t i = 0; i < n && !society_quorum_is_wanted(s->o.folder); i++) {
+        const struct coa_choices choices = society_quorum_choices(s->o.folder);
+
+        if (coa_choices_next_rule(&choices, &now, planned[i].next.peers.n) > now.rule &&
+            society_quorum_choose(s->o.loop, s->o.folder, /* two_thirds= */ true, &why) != 0)
+            return mk_fault_from(reterr, MK_EREFUSED, &why, "%s", why.text);
+    }
+    if (!society_quorum_is_wanted(s->o.folder))
         return MK_ENOTFOUND;
     rv = mk_gather_raise(s->o.node, &c->roster->deployment, NULL, &why);
     return rv == MK_EREFUSED ? mk_fault_from(reterr, rv, &why, "%s", why.text) : rv;
@@ -191,7 +204,7 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
         n = rosters_plan(s, all + count, &c);
         for (size_t k = count; k < count + n; k++)
             mk_datum_copy(&all[k].present, &mk_roster_type, c.roster, &s->seats_arena);
-        raising = rosters_raise(s, &c, &why);
+        raising = rosters_raise(s, &c, all + count, n, &why);
         failed |= raising == MK_EREFUSED;
         if (raising != 0)
             failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;

@@ -40,6 +40,7 @@ struct coa_component {
     bool is_module;
     enum coa_module_kind kind;                /* of a module */
     const struct coa_organism_file *organism; /* of an organism whose file is at hand */
+    struct coa_choices choices;               /* of a module, or of such an organism */
 };
 /** Lists the shipped modules, organisms, then the organisms of lattices whose files are at hand;
  * returns how many. Lent from f and arena. */

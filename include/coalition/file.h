@@ -36,6 +36,16 @@ struct coa_contacts {
     size_t n;
 };
 
+/** The key `public`: what the owners let anybody do, if the ACL does not forbid it. */
+enum coa_public { COA_PUBLIC_UNSTATED, COA_PUBLIC_READ, COA_PUBLIC_WRITE };
+
+/** The keys by which owners accept less than the safest settings. */
+struct coa_choices {
+    bool trusts_all;     /* trust = "all" */
+    bool keeps_majority; /* quorum = "majority" */
+    enum coa_public open;
+};
+
 /** What a file states about a component without affecting any id. Texts are terminated; p is NULL
  * for one that is not stated. */
 struct coa_notes {
@@ -53,6 +63,7 @@ struct coa_notes {
     struct mk_peers hosts;                    /* a society's later hosts (coa_file_open()) */
     struct mk_bytes ancestry;                 /* of an organism file in a handshake; unverified */
     enum mk_cause unreadable_cause;           /* of `unreadable` */
+    struct coa_choices choices;               /* they count only in the component's own table */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the

@@ -147,6 +147,8 @@ struct coa_service {
     /** Returns a static warning if majority trust does not cover a part of this content, else NULL.
      */
     const char *(*uncovered)(const void *content);
+    /** Under the clause `listed`, its machine refuses the commands of a host that is not listed. */
+    bool can_refuse_hosts;
 };
 
 /** The fields `specs` and `n_specs`, of an array. */

@@ -31,6 +31,8 @@ bool mk_hosted_heir(struct mk_node *n, struct mk_id *ret, const struct mk_refere
 struct mk_driver *mk_hosted_driver(struct mk_node *n, const struct mk_id *deployment);
 /** The node on which a member's driver runs. */
 struct mk_node *mk_host_node(const struct mk_host *h);
+/** Has the node stored a log of that committee? The member need not be open. */
+bool mk_hosted_has_log(struct mk_node *n, const struct mk_id *deployment);
 /** Has that member taken part in founding its committee since the node started? */
 bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment);
 /** That member's retirement marker, lent as above. False: it has applied none. */

@@ -18,14 +18,14 @@ struct mk_tolerance {
 struct mk_tolerance mk_tolerance_of(enum mk_trust_rule rule, size_t members);
 /** Would it take more members to fork if two thirds had to sign? */
 bool mk_tolerance_gains_by_raise(const struct mk_tolerance *t);
-/** Does the change let fewer members fork, and would a quorum of two thirds help? */
+/** Would a quorum of two thirds make up for something that the change loses? */
 bool mk_tolerance_wants_raise(const struct mk_tolerance *now, const struct mk_tolerance *next);
 
 enum mk_tolerance_form {
     MK_TOLERANCE_SENTENCES, /* two lines of prose */
     MK_TOLERANCE_BRIEF,     /* one clause, which scripts match: "3 of 4 sign, it takes ..." */
     MK_TOLERANCE_WARNINGS,  /* a line for each thing that the change makes worse; may be empty */
-    MK_TOLERANCE_OFFER,     /* the question whether to raise the quorum of t, with its cost */
+    MK_TOLERANCE_LIARS,     /* one clause: how many may lie, and how many may be down */
 };
 /** Appends the description of t. Sentences and warnings end with a line break.
  * `before` is the roster that t replaces; only the warnings need it. */

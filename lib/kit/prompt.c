@@ -13,7 +13,7 @@ static bool prompt_is_blank(int c)
 
 /* It reads to the end of the line however long that is, so that no rest answers a later question.
  */
-static bool prompt_read_yes(FILE *answers, bool by_default)
+static bool prompt_read_yes(FILE *answers)
 {
     char word[sizeof "yes"] = {0};
     bool ended = false, other = false;
@@ -28,26 +28,15 @@ static bool prompt_read_yes(FILE *answers, bool by_default)
             word[n++] = (char)c;
     }
     return !other && !ferror(answers) &&
-           ((by_default && n == 0 && !feof(answers)) || strcasecmp(word, "y") == 0 ||
-            strcasecmp(word, "yes") == 0);
-}
-
-static bool prompt_ask(FILE *answers, const char *question, bool by_default)
-{
-    (void)fflush(stdout); /* what the question is about comes first */
-    (void)fprintf(stderr, "%s %s ", question, by_default ? "[Y/n]" : "[y/N]");
-    (void)fflush(stderr);
-    return prompt_read_yes(answers, by_default);
+           (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0);
 }
 
 bool coa_prompt_ask(FILE *answers, const char *question)
 {
-    return prompt_ask(answers, question, /* by_default= */ false);
-}
-
-bool coa_prompt_offer(FILE *answers, const char *question)
-{
-    return prompt_ask(answers, question, /* by_default= */ true);
+    (void)fflush(stdout); /* what the question is about comes first */
+    (void)fprintf(stderr, "%s [y/N] ", question);
+    (void)fflush(stderr);
+    return prompt_read_yes(answers);
 }
 
 void coa_prompt_warn(const struct mk_tolerance *now, const struct mk_tolerance *next,
@@ -59,15 +48,4 @@ void coa_prompt_warn(const struct mk_tolerance *now, const struct mk_tolerance *
     for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;)
         print(arg, mk_str_cut(&rest, '\n'));
     mk_buf_done(&text);
-}
-
-bool coa_prompt_offer_raise(const struct mk_tolerance *next)
-{
-    struct mk_buf question = {0};
-    bool agrees;
-
-    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
-    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
-    mk_buf_done(&question);
-    return agrees;
 }

@@ -10,14 +10,10 @@
 /** Prints the question and the choices on standard error, and reads one whole line of `answers`.
  * True only for y or yes, in any case and with any blanks around it. */
 bool coa_prompt_ask(FILE *answers, const char *question);
-/** The same, but an empty line also means yes. The end of the input does not. */
-bool coa_prompt_offer(FILE *answers, const char *question);
 
 /** Calls `print` with each warning about the change from `now` to `next`. The line has no line
  * break, and is lent until `print` returns. */
 void coa_prompt_warn(const struct mk_tolerance *now, const struct mk_tolerance *next,
                      void (*print)(void *arg, struct mk_str line), void *arg);
-/** Offers to raise the quorum of `next`, and reads the answer from standard input. */
-bool coa_prompt_offer_raise(const struct mk_tolerance *next);
 
 #endif

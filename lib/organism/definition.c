@@ -239,7 +239,8 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
                                       .n_specs = author->n_specs,
                                       .machine = definition_open_machine,
                                       .driver = organism_driver_open,
-                                      .metrics = organism_metrics};
+                                      .metrics = organism_metrics,
+                                      .can_refuse_hosts = true};
     o->service.content.type = organism_type_or_empty(author->content.type);
     o->service.command = definition_calls(o, ORGANISM_COMMAND, &o->service.command_answers);
     o->service.query = definition_calls(o, ORGANISM_QUERY, &o->service.query_answers);

@@ -57,4 +57,5 @@ const struct coa_service collections_service = {
     .content = {.type = &mk_unit_type},
     .machine = service_machine,
     .command = &mk_collection_command_type,
+    .can_refuse_hosts = true,
 };

@@ -68,6 +68,7 @@ struct component {
     const struct coa_organism_file *organism; /* when its file is at hand */
     const struct mk_surface_spec *surfaces;
     unsigned n_surfaces;
+    struct coa_choices choices;
 };
 /** All of them: shipped modules, then organisms. */
 size_t agent_components(struct agent *a, struct component **ret);

@@ -20,7 +20,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/query_watch.c
   'data/collection_entry.c', 'data/entry_get.c', 'data/entry_newest.c', 'data/entry_range.c', 'data/entry_surface.c', 'data/key_range.c')
 coalition_src += files('cli/complain.c', 'cli/confirm.c', 'cli/examined.c', 'cli/followed.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/committees.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
-coalition_src += files('doctor/code.c', 'doctor/gaps.c', 'doctor/hooks.c', 'doctor/skips.c', 'doctor/up_logs.c')
+coalition_src += files('doctor/choices.c', 'doctor/code.c', 'doctor/gaps.c', 'doctor/hooks.c', 'doctor/skips.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_anchor.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',

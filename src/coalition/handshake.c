@@ -9,7 +9,7 @@
 #include "coalition/handshake.h"
 #include "coalition/neutral.h"
 
-#include <internal/tolerance.h>
+#include <internal/choices.h>
 #include <coalition/service.h>
 #include <internal/code_key.h>
 #include <mosaik/pins.h>
@@ -40,8 +40,9 @@ struct part {
     char role[MK_NAME_MAX + 32]; /* in the roll call; "" when it takes no part */
     struct mk_id stable_id;
     struct coa_notes notes;
-    const struct mk_peer *owner;          /* when the notes state no operator; may be NULL */
-    const struct mk_acl_composition *acl; /* NULL: not known here */
+    const struct mk_peer *owner;              /* when the notes state no operator; may be NULL */
+    const struct mk_acl_composition *acl;     /* NULL: not known here */
+    const struct coa_organism_file *organism; /* NULL: a module or issuer, or not known here */
     unsigned needs;
 };
 
@@ -216,6 +217,35 @@ static json_t *handshake_trust(const struct coa_notes *n)
     return o;
 }
 
+static void handshake_put_choice(json_t *io, const char *key, struct mk_buf *taken)
+{
+    json_object_set_new(io, key, json_text(mk_buf_str(taken)));
+    mk_buf_done(taken);
+}
+
+/* As `doctor` words them. The numbers are those of the first roster. */
+static void handshake_describe_choices(struct part *p)
+{
+    const struct coa_chooser c = p->organism != NULL ? coa_chooser_of_organism(p->organism)
+                                                     : (struct coa_chooser){&p->notes, p->acl};
+    const struct mk_tolerance t = mk_tolerance_of(p->notes.trust.rule, p->notes.committee.n);
+    struct mk_buf text = {0};
+    json_t *o;
+
+    if (c.acl == NULL)
+        return;
+    o = json_object();
+    coa_choices_put_readers(&text, &c);
+    handshake_put_choice(o, "reads", &text);
+    coa_choices_put_writers(&text, &c);
+    handshake_put_choice(o, "writes", &text);
+    if (t.members >= (t.rule == MK_TRUST_ALL ? 1 : MK_TRUST_MEMBERS_MIN)) {
+        mk_tolerance_describe(&text, MK_TOLERANCE_LIARS, &t, NULL);
+        handshake_put_choice(o, "liars", &text);
+    }
+    json_object_set_new(p->o, "choices", o);
+}
+
 static void handshake_describe(struct part *p)
 {
     const struct coa_notes *n = &p->notes;
@@ -341,8 +371,11 @@ static unsigned handshake_organism_needs(const struct coa_organism_file *f)
 
 void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f)
 {
-    struct part p = {
-        .h = ret, .notes = f->notes, .acl = &f->config.acl, .needs = handshake_organism_needs(f)};
+    struct part p = {.h = ret,
+                     .notes = f->notes,
+                     .acl = &f->config.acl,
+                     .organism = f,
+                     .needs = handshake_organism_needs(f)};
     struct mk_buf header = {0};
     struct coa_code code;
 
@@ -361,6 +394,7 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     if (coa_code_of(&code, f->config.content))
         handshake_set_id(p.o, "code", &code.module.hash);
     handshake_describe(&p);
+    handshake_describe_choices(&p);
     handshake_publish(ret, &f->publish);
     coa_print_organism_header(&header, &f->config);
     json_object_set_new(p.o, "config_c", json_stringn((const char *)header.p, header.n));
@@ -375,6 +409,7 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
                      .o = json_object(),
                      .notes = coa_notes_resolve(&organism->notes, &f->notes),
                      .acl = &organism->config.acl,
+                     .organism = organism,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE};
 
     snprintf(p.where, sizeof p.where, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
@@ -384,6 +419,7 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
     handshake_organism_ids(p.o, organism);
     p.stable_id = coa_organism_stable_id(&organism->config);
     handshake_describe(&p);
+    handshake_describe_choices(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
 
@@ -453,6 +489,7 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
                      .stable_id = r->stable_id,
                      .notes = coa_notes_resolve(notes, NULL),
                      .acl = own != NULL ? &own->config.acl : NULL,
+                     .organism = own,
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_FAILURE_POLICY};
 
     if (own == NULL || handshake_wants_tickets(own))
@@ -473,6 +510,7 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
     if (own != NULL)
         handshake_organism_ids(p.o, own);
     handshake_describe(&p);
+    handshake_describe_choices(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
 
@@ -513,6 +551,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
     coa_handshake_module_service(h, p.o, &f->config, kind);
     handshake_describe(&p);
+    handshake_describe_choices(&p);
 }
 
 static void handshake_coalition_issuer(struct handshake *h, const struct coa_coalition_file *f,

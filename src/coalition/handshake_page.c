@@ -265,7 +265,7 @@ static void page_put_card(struct mk_buf *out, const json_t *card)
     mk_buf_put_str(out, "<dl>\n");
     json_object_foreach((json_t *)card, key, v)
     {
-        if (title == NULL || strcmp(key, title) != 0)
+        if ((title == NULL || strcmp(key, title) != 0) && strcmp(key, "choices") != 0)
             page_put_row(out, key, v);
     }
     mk_buf_put_str(out, "</dl></article>\n");
@@ -305,7 +305,8 @@ static bool page_is_apart(const char *key)
             return true;
     }
     return strcmp(key, "name") == 0 || strcmp(key, "operators") == 0 || strcmp(key, "hosts") == 0 ||
-           strcmp(key, "config_c") == 0 || strcmp(key, "config_hex") == 0;
+           strcmp(key, "config_c") == 0 || strcmp(key, "config_hex") == 0 ||
+           strcmp(key, "choices") == 0;
 }
 
 static void page_put_roll_call(struct mk_buf *out, const json_t *operators)
@@ -504,6 +505,53 @@ static void page_put_usage(struct mk_buf *out, const struct handshake *h, const 
     json_decref(usage);
 }
 
+/* title may be NULL. */
+static void page_put_choices(struct mk_buf *out, const json_t *component, const json_t *title)
+{
+    static const char *const rows[][2] = {{"reads", "who reads"},
+                                          {"writes", "who writes"},
+                                          {"liars", "at the founding"},
+                                          {"keeps", "what is kept"}};
+    const json_t *choices = json_object_get(component, "choices");
+
+    if (choices == NULL)
+        return;
+    mk_buf_put_str(out, "<article>");
+    if (title != NULL) {
+        mk_buf_put_str(out, "<h3>");
+        page_put_string(out, title);
+        mk_buf_put_str(out, "</h3>");
+    }
+    mk_buf_put_str(out, "<dl>\n");
+    for (size_t i = 0; i < MK_COUNT(rows); i++) {
+        if (json_object_get(choices, rows[i][0]) != NULL)
+            page_put_row(out, rows[i][1], json_object_get(choices, rows[i][0]));
+    }
+    mk_buf_put_str(out, "</dl></article>\n");
+}
+
+static void page_put_all_choices(struct mk_buf *out, const json_t *facts)
+{
+    struct mk_buf all = {0};
+
+    page_put_choices(&all, facts, NULL);
+    for (size_t i = 0; i < MK_COUNT(sections); i++) {
+        const json_t *cards = json_object_get(facts, sections[i].key);
+
+        for (size_t k = 0; k < json_array_size(cards); k++) {
+            const json_t *card = json_array_get(cards, k);
+
+            page_put_choices(&all, card, json_object_get(card, page_title_key(card)));
+        }
+    }
+    if (all.n > 0)
+        mk_buf_printf(out,
+                      "<section id=\"choices\" class=\"layout\"><h2>Access and trust</h2>\n%s"
+                      "</section>\n",
+                      mk_buf_text(&all));
+    mk_buf_done(&all);
+}
+
 static void page_put_head(struct mk_buf *out, const struct handshake *h, const char *json_name)
 {
     const json_t *name = json_object_get(h->facts, "name");
@@ -520,6 +568,7 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     mk_buf_put_str(out, "</head>\n<body>\n<main>\n<h1>");
     page_put_string(out, name);
     mk_buf_put_str(out, "</h1>\n");
+    page_put_all_choices(out, h->facts);
     page_put_usage(out, h, json_name);
     mk_buf_put_str(out, "<p>A fingerprint names what is written here; it does not sign it. "
                         "Compare every id with what its own operator publishes. The same facts "

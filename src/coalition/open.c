@@ -229,6 +229,7 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
             continue;
         v[n].is_module = true;
         v[n].kind = k;
+        v[n].choices = f->modules[k].choices;
         v[n++].surfaces = coa_module_surfaces(k);
     }
     for (size_t i = 0; i < n_organisms; i++, n++) {
@@ -239,6 +240,10 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
     }
     for (size_t i = 0; f->lattices != NULL && i < f->config.lattices.n; i++)
         n += open_lattice_components(v + n, f->lattices[i].lattice, arena);
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].organism != NULL)
+            v[i].choices = v[i].organism->notes.choices;
+    }
     *ret = v;
     return n;
 }

@@ -90,7 +90,7 @@ static const struct field issuer_fields[] = {
     {"root", coa_read_id, ACL_AT(recognise_issuer.root), true},
     {"operator", coa_read_opt_peer, offsetof(struct acl_input, foreign.operator), false},
     {"committee", coa_read_committee, offsetof(struct acl_input, foreign.committee), false},
-    TRUST_FIELDS(offsetof(struct acl_input, foreign.trust)),
+    TRUST_FIELDS(coa_read_trust, offsetof(struct acl_input, foreign.trust)),
 };
 static const struct field tdx_fields[] = {TDX(require_tdx)};
 static const struct field peer_tdx_fields[] = {TDX(verify_peer_tdx)};

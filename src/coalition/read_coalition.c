@@ -110,6 +110,7 @@ static int coalition_read_issuer(struct reader *r, const struct coa_tree *n, con
         {"name", coa_read_name, offsetof(struct issuer_input, name), true},
         {"acl", coa_read_acl, offsetof(struct issuer_input, acl), false},
         NOTES_FIELDS(struct issuer_input),
+        PUBLIC_FIELD(struct issuer_input),
     };
     struct issuer_input *issuer = ret;
 

@@ -12,7 +12,8 @@
 #define AT(member) offsetof(struct module_input, member)
 #define COMMON                                                                              \
     {"instance", coa_read_name, AT(instance), true}, {"acl", coa_read_acl, AT(acl), false}, \
-        {"stance", coa_read_opt_id, AT(stance), false}, NOTES_FIELDS(struct module_input)
+        {"stance", coa_read_opt_id, AT(stance), false}, NOTES_FIELDS(struct module_input),  \
+        PUBLIC_FIELD(struct module_input)
 
 static int module_read_continues(struct reader *r, const struct coa_tree *n, const struct field *f,
                                  void *ret)

@@ -445,6 +445,7 @@ static const struct field organism_top_fields[] = {
     {"publish", coa_read_publish, offsetof(struct organism_input, publish), false},
     {"peers", coa_read_contacts, offsetof(struct organism_input, peers), false},
     NOTES_FIELDS(struct organism_input),
+    PUBLIC_FIELD(struct organism_input),
     {"life", coa_read_ignore, 0, false}, /* read by the process that runs an agent */
 };
 

@@ -111,6 +111,8 @@ field_read coa_read_opt_b48;      /* struct mk_opt_b48 */
 field_read coa_read_measurements; /* struct mk_opt_measurements */
 field_read coa_read_committee;    /* struct coa_contacts, sorted, 1 to 15 */
 field_read coa_read_trust;        /* struct mk_trust, from the three keys of TRUST_FIELDS */
+field_read coa_read_notes_trust;  /* the same and the choices, into a struct coa_notes */
+field_read coa_read_public;       /* enum coa_public */
 field_read coa_read_contacts;     /* struct coa_contacts, in order */
 field_read coa_read_acl;          /* struct mk_acl_composition, by r->own */
 field_read coa_read_publish;      /* struct coa_publish */
@@ -130,11 +132,10 @@ const char *coa_reader_name(const struct coa_tree *n);
 [[nodiscard]] int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit,
                                   struct mk_id **ret, size_t *ret_n);
 
-/** For a struct mk_trust at that offset. */
-#define TRUST_FIELDS(at)                                                         \
-    {"trust", coa_read_trust, at, false}, {"quorum", coa_read_trust, at, false}, \
-    {                                                                            \
-        "trust_since", coa_read_trust, at, false                                 \
+#define TRUST_FIELDS(read, at)                               \
+    {"trust", read, at, false}, {"quorum", read, at, false}, \
+    {                                                        \
+        "trust_since", read, at, false                       \
     }
 /** Refuses a trust that is stated for an organism whose own file, which its nodes run, has less. */
 [[nodiscard]] int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str path,
@@ -148,7 +149,7 @@ void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
 #define NOTES_FIELDS(S)                                                                        \
     {"operator", coa_read_opt_peer, offsetof(S, notes.operator), false},                       \
         {"committee", coa_read_committee, offsetof(S, notes.committee), false},                \
-        TRUST_FIELDS(offsetof(S, notes.trust)),                                                \
+        TRUST_FIELDS(coa_read_notes_trust, offsetof(S, notes)),                                \
         {"handshake", coa_read_text, offsetof(S, notes.handshake), false, 1, 2048},            \
         {"description", coa_read_text, offsetof(S, notes.description), false, 1, 65536},       \
         {"measurements", coa_read_measurements, offsetof(S, notes.measurements), false},       \
@@ -157,6 +158,9 @@ void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
         {"operator_name", coa_read_text, offsetof(S, notes.operator_name), false, 1, 2048},    \
         {"failure_policy", coa_read_text, offsetof(S, notes.failure_policy), false, 1, 65536}, \
         {"retention", coa_read_text, offsetof(S, notes.retention), false, 1, 65536}
+
+/** For the same struct, where it also has an `acl`. */
+#define PUBLIC_FIELD(S) {"public", coa_read_public, offsetof(S, notes.choices.open), false}
 
 extern const struct field coa_measurements_fields[];
 #define MEASUREMENTS_FIELDS 8u

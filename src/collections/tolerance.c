@@ -26,7 +26,8 @@ bool mk_tolerance_gains_by_raise(const struct mk_tolerance *t)
 
 bool mk_tolerance_wants_raise(const struct mk_tolerance *now, const struct mk_tolerance *next)
 {
-    return next->to_fork < now->to_fork && mk_tolerance_gains_by_raise(next);
+    return mk_tolerance_gains_by_raise(next) &&
+           (next->to_fork < now->to_fork || !mk_tolerance_gains_by_raise(now));
 }
 
 static void tolerance_put_failures(struct mk_buf *out, const struct mk_tolerance *t)
@@ -88,15 +89,18 @@ static void tolerance_put_warnings(struct mk_buf *out, const struct mk_tolerance
                       t->spare, t->members, before->spare, before->members);
 }
 
-static void tolerance_put_offer(struct mk_buf *out, const struct mk_tolerance *t)
+/* A host that lies also counts as one that is down. */
+static void tolerance_put_liars(struct mk_buf *out, const struct mk_tolerance *t)
 {
-    const struct mk_tolerance raised = mk_tolerance_of(MK_TRUST_TWO_THIRDS, t->members);
+    const size_t liars = mk_min(t->to_forge, t->to_stop) - 1;
 
-    mk_buf_printf(out,
-                  "If two thirds of the %zu hosts must sign, it takes %zu to show two histories "
-                  "instead of %zu, and %zu may be down instead of %zu.\n"
-                  "Raise the quorum to two thirds, permanently?",
-                  t->members, raised.to_fork, t->to_fork, raised.spare, t->spare);
+    if (t->members == 1)
+        mk_buf_put_str(out, "its only host must be honest and running");
+    else if (liars == t->spare && liars > 0)
+        mk_buf_printf(out, "%zu of %zu hosts may lie or be down", liars, t->members);
+    else
+        mk_buf_printf(out, "%zu of %zu hosts may lie, and %zu may be down", liars, t->members,
+                      t->spare);
 }
 
 void mk_tolerance_describe(struct mk_buf *out, enum mk_tolerance_form form,
@@ -113,8 +117,8 @@ void mk_tolerance_describe(struct mk_buf *out, enum mk_tolerance_form form,
         if (t->to_fork == 1 && mk_tolerance_of(t->rule, t->members + 1).to_fork == 2)
             mk_buf_put_str(out, " (2 with one member more)");
         break;
-    case MK_TOLERANCE_OFFER:
-        tolerance_put_offer(out, t);
+    case MK_TOLERANCE_LIARS:
+        tolerance_put_liars(out, t);
         break;
     case MK_TOLERANCE_WARNINGS:
         tolerance_put_warnings(out, t, before);

@@ -98,8 +98,10 @@ static void test_a_change_warns_of_each_loss_and_no_other(void **state)
             assert_int_equal(strstr(said, "can forge") != NULL, next.to_forge < now.to_forge);
             assert_int_equal(strstr(said, "can spare") != NULL, next.spare < now.spare);
             assert_int_equal(mk_tolerance_wants_raise(&now, &next),
-                             rule == MK_TRUST_MAJORITY && now.members % 2 == 0 &&
-                                 next.members % 2 == 1 && next.members >= 5);
+                             rule == MK_TRUST_MAJORITY &&
+                                 (next.members == 5 || next.members >= 7) &&
+                                 (now.members <= 4 || now.members == 6 ||
+                                  (now.members % 2 == 0 && next.members % 2 == 1)));
         }
     }
     mk_buf_done(&text);

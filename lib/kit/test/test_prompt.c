@@ -57,22 +57,11 @@ static void test_a_long_line_is_one_answer(void **state)
     mk_buf_done(&text);
 }
 
-static void test_an_offer_takes_an_empty_line_but_not_the_end_for_yes(void **state)
-{
-    FILE *file = test_typed(MK_STR("\n \r\ny\nn\nwhat\n"));
-
-    (void)state;
-    for (int i = 0; i < 6; i++)
-        assert_int_equal(coa_prompt_offer(file, "Raise?"), i < 3);
-    assert_int_equal(fclose(file), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_y_and_yes_agree),
         cmocka_unit_test(test_a_long_line_is_one_answer),
-        cmocka_unit_test(test_an_offer_takes_an_empty_line_but_not_the_end_for_yes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

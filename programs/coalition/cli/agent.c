@@ -309,7 +309,8 @@ size_t agent_components(struct agent *a, struct component **ret)
         v[i] = (struct component){.reference = named[i].reference,
                                   .is_module = named[i].is_module,
                                   .kind = named[i].kind,
-                                  .organism = named[i].organism};
+                                  .organism = named[i].organism,
+                                  .choices = named[i].choices};
         agent_put_surfaces(a, &v[i], named[i].surfaces);
     }
     *ret = v;

@@ -12,8 +12,9 @@
 #define DOCTOR_TIMEOUT_MS 5000u
 
 static const char *const doctor_checks[DOCTOR_CHECKS] = {
-    "files", "permissions", "disk",     "process", "proxy",     "reachability", "committees",
-    "clock", "tickets",     "versions", "caps",    "proposals", "code",         "hooks"};
+    "files",      "permissions", "disk",    "process",  "proxy", "reachability",
+    "committees", "clock",       "tickets", "versions", "caps",  "proposals",
+    "code",       "hooks",       "reads",   "writes",   "liars", "keeps"};
 static const char *const doctor_verdicts[] = {"ok", "skipped", "warning", "problem"};
 
 static struct doctor *doctor_running; /* for doctor_take_complaint() */

@@ -1,7 +1,6 @@
 /* committees.c - judges each committee by what its members have told network.c. */
 #include "doctor.h"
 #include "examined.h"
-#include "operate/owners.h"
 #include "operate/status_conflict.h"
 #include "operate/status_health.h"
 #include "operate/status_ordering.h"
@@ -167,21 +166,6 @@ static const char *committees_committee_advice(const struct doctor *d, const str
                : "see `coalition status @`";
 }
 
-static void committees_check_tolerance(struct doctor *d, const char *name,
-                                       const struct mk_component_status *component)
-{
-    const struct mk_tolerance t = owners_tolerance(component);
-    struct mk_buf text = {0};
-
-    if (t.to_fork > 1 || !mk_tolerance_gains_by_raise(&t))
-        return;
-    mk_tolerance_describe(&text, MK_TOLERANCE_BRIEF, &t, NULL);
-    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
-                "an owner can propose `coalition host quorum NODE two-thirds`",
-                "one dishonest member of %s can show two histories: %s", name, mk_buf_text(&text));
-    mk_buf_done(&text);
-}
-
 static void committees_check_relay(struct doctor *d, const char *name, const struct health *h)
 {
     const struct mk_peer *relay = health_sole_relay(h);
@@ -283,7 +267,6 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
         committees_check_health(d, name, findings);
         json_decref(findings);
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);
-        committees_check_tolerance(d, name, h->best->said);
         committees_check_relay(d, name, h);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);

@@ -27,6 +27,10 @@ enum doctor_check {
     DOCTOR_PROPOSALS,
     DOCTOR_CODE,
     DOCTOR_HOOKS,
+    DOCTOR_READS,
+    DOCTOR_WRITES,
+    DOCTOR_LIARS,
+    DOCTOR_KEEPS,
     DOCTOR_CHECKS
 };
 enum doctor_verdict { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_PROBLEM };
@@ -83,11 +87,12 @@ void doctor_check_older_readers(struct doctor *d, const char *name, const struct
 /* --- committees.c: parts of the network check ------------------------------------------------- */
 
 struct doctor_round {
-    json_t *nodes;               /* health_node() by peer id */
-    json_t *deployments;         /* the set of those whose committee was asked */
-    json_t *replaced;            /* the set of names of retired committees that have a successor */
-    json_t *orderings;           /* a line for each committee on Simplex */
-    uint64_t began_ms, ended_ms; /* every answer was made between these */
+    json_t *nodes;       /* health_node() by peer id */
+    json_t *deployments; /* the set of those whose committee was asked */
+    json_t *replaced;    /* the set of names of retired committees that have a successor */
+    json_t *orderings;   /* a line for each committee on Simplex */
+    json_t *choices[DOCTOR_KEEPS - DOCTOR_READS + 1]; /* components' names by text; may be NULL */
+    uint64_t began_ms, ended_ms;                      /* every answer was made between these */
 };
 
 struct examined_committee;
@@ -96,6 +101,12 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
                             const struct examined_committee *c);
 void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
                            struct mk_peer_status *node);
+
+/** choices.c: for each committee, and then once for all. */
+struct examined;
+void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct health *h,
+                          const struct examined *e, const struct examined_committee *c);
+void doctor_note_choices(struct doctor *d, struct doctor_round *r);
 
 /** issuer.c; after the committees. `a` has the coalition's file. */
 struct agent;

@@ -19,6 +19,7 @@
 #include <coalition/report.h>
 #include <internal/assert.h>
 #include <internal/calls.h>
+#include <internal/choices.h>
 #include <internal/contacts.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
@@ -37,6 +38,7 @@ struct composing {
     unsigned n_sets, n_modules;
     struct compose_hosts hosts;
     bool is_coalition;
+    bool restricts;                    /* an option other than --admit says who reads or writes */
     const struct coa_service *service; /* of an organism; NULL if it is not known */
     const char *base;                  /* the file that TYPE `organism` completes; else NULL */
     bool base_has_acl;
@@ -70,20 +72,19 @@ static void compose_parse(struct composing *c, int argc, char **argv)
          .text = c->hosts.words, .count = &c->hosts.n_words, .max = MK_ROSTER_MAX,
          .takes_list = true},
         {"quorum", 0, "Q",
-         "With --hosts: `two-thirds` requires two thirds of them to sign (default: a majority)",
+         "With --hosts: how many must sign, `two-thirds` or `majority` (default: two-thirds)",
          .text = &c->hosts.quorum},
         {"module", 'm', "KIND", "Ship this module, such as atlas or chronicle; may be repeated",
          .text = c->modules, .count = &c->n_modules, .max = COA_MODULE_KINDS},
         {"admit", 'a', "PEER", "Let this key write too, or everybody with `all`; may be repeated",
          .text = c->hosts.admits, .count = &c->hosts.n_admits, .max = COMPOSE_ADMITS_MAX},
-        {"listed", 0, NULL,
-         "Keep the organism's writers in its log, so that `writers` changes them without a "
-         "rotation",
+        {"public", 0, NULL, "Let anybody read the organism", .given = &c->hosts.is_public},
+        {"listed", 0, NULL, "Let only listed keys write, even if FILE states `public`",
          .given = &c->hosts.listed},
-        {"admit-map", 0, "MAP",
-         "Also admit each key that the organism's rules put into this map; implies --listed",
+        {"admit-map", 0, "MAP", "Also admit each key that the organism's rules put into this map",
          .text = &c->hosts.map, .count = &n_maps, .max = 1},
-        {"readers", 0, NULL, "Let only the hosts and the keys that may write read the organism",
+        {"readers", 0, NULL,
+         "Let only the hosts and the writers read, even if FILE states `public` or it is a module",
          .given = &c->hosts.readers},
         {0},
     };
@@ -105,18 +106,17 @@ static void compose_parse(struct composing *c, int argc, char **argv)
                     "its own list");
     if (c->is_coalition && c->hosts.map != NULL)
         wrong_usage("--admit-map names a map of one organism; give it to `compose organism`");
-    if (c->is_coalition && c->hosts.readers)
-        wrong_usage("--readers applies to one organism; give it to `compose organism`");
-    c->hosts.listed |= c->hosts.map != NULL;
-    if (c->hosts.readers && !c->hosts.listed)
-        wrong_usage("--readers needs --listed or --admit-map, which say who may read");
-    if (c->is_coalition && c->hosts.listed)
-        complain(STATUS_DONE, "warning: --listed has no effect on a coalition or its modules; give "
-                              "it to `compose organism`");
-    c->hosts.listed &= !c->is_coalition;
+    if (c->is_coalition && c->n_modules == 0 && (c->hosts.readers || c->hosts.is_public))
+        wrong_usage("%s applies to a coalition only for a --module; give it to `compose organism`",
+                    c->hosts.readers ? "--readers" : "--public");
+    if (c->hosts.readers && c->hosts.is_public)
+        wrong_usage("--readers and --public exclude each other");
+    c->hosts.listed = !c->is_coalition && (c->hosts.listed || c->hosts.map != NULL);
+    c->restricts = c->hosts.listed || c->hosts.readers || c->hosts.is_public;
     if (c->hosts.quorum != NULL &&
-        (c->hosts.n_words == 0 || strcmp(c->hosts.quorum, "two-thirds") != 0))
-        wrong_usage("--quorum goes with --hosts, and must be two-thirds");
+        (c->hosts.n_words == 0 ||
+         (strcmp(c->hosts.quorum, "two-thirds") != 0 && strcmp(c->hosts.quorum, "majority") != 0)))
+        wrong_usage("--quorum goes with --hosts, and must be two-thirds or majority");
     if (c->key != NULL && c->operator_ != NULL)
         wrong_usage("--key and --operator exclude each other");
 }
@@ -124,7 +124,7 @@ static void compose_parse(struct composing *c, int argc, char **argv)
 /** Do the options say who runs it or who may write? */
 static bool compose_is_for_hosts(const struct composing *c)
 {
-    return c->hosts.n_words > 0 || c->hosts.n_admits > 0 || c->n_modules > 0 || c->hosts.listed;
+    return c->hosts.n_words > 0 || c->hosts.n_admits > 0 || c->n_modules > 0 || c->restricts;
 }
 
 static int compose_read_operator(struct composing *c)
@@ -142,7 +142,7 @@ static int compose_read_operator(struct composing *c)
     if (c->operator_ != NULL && mk_peer_unhex(&peer, mk_str_of(c->operator_)) == 0)
         compose_hosts_admit(&c->hosts, &peer);
     if (c->operator_ == NULL &&
-        (c->hosts.n_words > 0 || c->hosts.listed || (c->n_modules > 0 && c->hosts.n_admits == 0)))
+        (c->hosts.n_words > 0 || c->restricts || (c->n_modules > 0 && c->hosts.n_admits == 0)))
         wrong_usage("name the operator with --key FILE, after `coalition key new FILE`");
     return 0;
 }
@@ -218,6 +218,7 @@ static int compose_read_file(struct composing *c)
     c->service = f.service;
     c->base_peers = coa_contacts_merge(f.peers, (struct coa_contacts){0}, &c->arena);
     c->base_has_acl = f.config.acl.clauses.n > 0;
+    c->hosts.stated = (struct coa_notes){.trust = f.notes.trust, .choices = f.notes.choices};
     if (c->operator_ == NULL && c->key == NULL && f.notes.operator.some)
         c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&f.notes.operator.v));
     coa_organism_file_done(&f);
@@ -234,10 +235,12 @@ static int compose_read_base(struct composing *c)
         return complain(STATUS_USAGE,
                         "%s: %s is not an author's organism with sources, so it takes no members",
                         c->words.v[3], c->base);
-    if (status == 0 && c->base_has_acl && (c->hosts.n_admits > 0 || c->hosts.listed))
+    if (status == 0 && c->base_has_acl &&
+        (c->hosts.n_admits > 0 || c->hosts.listed || c->hosts.readers))
         return complain(STATUS_USAGE, "%s: %s has an `acl` of its own; change that instead",
                         c->hosts.map != NULL ? "--admit-map"
                         : c->hosts.listed    ? "--listed"
+                        : c->hosts.readers   ? "--readers"
                                              : "--admit",
                         c->base);
     return status;
@@ -340,10 +343,6 @@ static int compose_list(struct composing *c, const struct member *m)
     own = compose_put_member(&c->span, m->role, &m->file, path);
     if (own->operator.some)
         compose_hosts_admit(&c->hosts, &own->operator.v);
-    if (c->hosts.quorum != NULL && m->file.alone != NULL && own->trust.rule == MK_TRUST_MAJORITY)
-        complain(STATUS_DONE,
-                 "warning: --quorum applies only to the modules, and a member's own file has a "
-                 "quorum of a majority; compose that organism with --quorum too");
     if (c->hosts.n > 0 && m->file.alone != NULL && own->committee.n == 0)
         complain(
             STATUS_DONE,
@@ -384,7 +383,7 @@ static void compose_put_module(struct composing *c, const char *name)
     mk_buf_printf(&c->text, "acl = %s\n", compose_hosts_acl(&c->hosts));
     if (c->hosts.n > 0)
         mk_buf_printf(&c->text, "committee = %s\n", compose_hosts_committee(&c->hosts));
-    mk_trust_put_toml(&c->text, (const struct mk_trust[]){compose_hosts_trust(&c->hosts)});
+    compose_hosts_put_choices(&c->hosts, &c->text);
 }
 
 /* --- a composite ------------------------------------------------------------------------------ */
@@ -531,8 +530,9 @@ static int compose_text(struct composing *c)
     if (status == 0 && !c->is_coalition)
         status = compose_hosts_apply(&c->hosts, &c->text);
     if (status == 0 && !c->is_coalition && compose_is_for_hosts(c) && !c->base_has_acl)
-        status = complain_of(coa_text_set(&c->text, "acl", compose_hosts_acl(&c->hosts), &fault),
-                             &fault);
+        status = compose_hosts_put_access(&c->hosts, &c->text);
+    else if (status == 0 && c->base_has_acl && c->restricts)
+        status = complain_of(coa_text_set(&c->text, "public", "\"read\"", &fault), &fault);
     if (status == 0)
         status = compose_hosts_put_routes(
             &c->hosts, &c->text,
@@ -573,6 +573,7 @@ static int compose_check(struct composing *c)
     struct coa_coalition_file coalition = {0};
     struct coa_organism_file organism = {0};
     struct mk_fault fault;
+    int status = 0;
     const int rv = c->is_coalition
                        ? coa_coalition_file_parse(&coalition, name, text, disk_loader(), &fault)
                        : coa_organism_file_read(&organism, name, text, disk_loader(), &fault);
@@ -584,13 +585,17 @@ static int compose_check(struct composing *c)
         coa_neutral_put(&c->text, &organism, COA_FILE_MAX);
     if (rv == 0 && c->is_coalition)
         compose_warn_of_defaults(c, &coalition.config);
+    if (rv == 0 && !c->is_coalition && c->hosts.n > 0 &&
+        coa_choices_check_new((const struct coa_chooser[]){coa_chooser_of_organism(&organism)},
+                              mk_str_of(c->base != NULL ? c->base : name), NULL, &fault) != 0)
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);
     if (rv != 0)
         return complain_from(STATUS_USAGE, &fault,
                              "%s; nothing was written. Keys are given as --set 'KEY = \"VALUE\"'",
                              fault.text);
-    return 0;
+    return status;
 }
 
 /** Reads the new file as if it had been written. */
@@ -635,32 +640,6 @@ static int compose_save(const struct composing *c)
     return status;
 }
 
-static void compose_explain_writers(const struct composing *c)
-{
-    const char *what = c->is_coalition ? "its modules" : "it";
-    const char *readers = c->hosts.readers ? "Only its hosts and writers" : "Everybody";
-
-    if (c->base_has_acl)
-        printf("The `acl` of %s says who may write to it.\n", c->base);
-    else if (c->hosts.map != NULL)
-        printf("%s may read it. Its operator%s%s may write, and each key that its rules put "
-               "into %s.\n",
-               readers, compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
-               c->hosts.n_admits > 0 ? " and the keys of --admit" : "", c->hosts.map);
-    else if (c->hosts.listed)
-        printf("%s may read it. Only its operator%s%s may write, until the owners admit others "
-               "with `coalition writers`.\n",
-               readers, compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
-               c->hosts.n_admits > 0 ? " and the keys of --admit" : "");
-    else if (c->hosts.open)
-        printf("Everybody who reaches a host may read and write %s.\n", what);
-    else
-        printf("Everybody may read %s. Only %s%s may write.\n", what,
-               c->is_coalition ? "its hosts, its operator and its members' operators"
-                               : "its hosts and its operator",
-               c->hosts.n_admits > 0 ? ", and the keys of --admit," : "");
-}
-
 static int compose_report(const struct composing *c)
 {
     struct coa_coalition_file written = {0};
@@ -674,10 +653,8 @@ static int compose_report(const struct composing *c)
     digests = digests_of(&written);
     digests_print(digests);
     json_decref(digests);
-    if (!c->is_coalition || c->n_modules > 0) {
+    if (!c->is_coalition || c->n_modules > 0)
         compose_hosts_explain(&c->hosts, &written);
-        compose_explain_writers(c);
-    }
     coa_coalition_file_done(&written);
     if (c->is_coalition && c->words.n > 2 && !compose_writes_handshake(c))
         puts("The hosts also need its members' files. With `-o NAME.json`, one file has them all.");
@@ -748,7 +725,7 @@ int cmd_compose(int argc, char **argv)
     if (status == 0)
         status = compose_read_operator(&c);
     if (status == 0)
-        status = compose_hosts_read(&c.hosts);
+        status = compose_hosts_read(&c.hosts, c.is_coalition);
     for (unsigned i = c.base != NULL ? 3 : 2; status == 0 && i < c.words.n; i++) {
         struct member m = compose_split(&c, c.words.v[i]);
 

@@ -12,10 +12,10 @@ struct compose_hosts {
     unsigned n_words;
     const char *admits[COMPOSE_ADMITS_MAX]; /* of --admit */
     unsigned n_admits;
-    const char *quorum; /* of --quorum; may be NULL */
-    const char *map;    /* of --admit-map, which implies --listed; may be NULL */
-    bool listed;
-    bool readers; /* --readers */
+    const char *quorum;              /* of --quorum; may be NULL */
+    const char *map;                 /* of --admit-map, which implies --listed; may be NULL */
+    bool listed, readers, is_public; /* --listed, --readers and --public, until they are settled */
+    struct coa_notes stated; /* only the trust and the choices of the file that is completed */
 
     struct coa_contact v[MK_ROSTER_MAX];
     size_t n;
@@ -25,15 +25,17 @@ struct compose_hosts {
     struct mk_arena *arena;
 };
 
-/** Reads the words and admits. */
-[[nodiscard]] int compose_hosts_read(struct compose_hosts *h);
+/** Reads the words and admits, and settles who reads and writes. */
+[[nodiscard]] int compose_hosts_read(struct compose_hosts *h, bool for_modules);
 void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer);
 /** The values of `committee` and `acl`, as TOML; lent from the arena. */
 const char *compose_hosts_committee(const struct compose_hosts *h);
 const char *compose_hosts_acl(const struct compose_hosts *h);
-/** The trust that so many hosts get, with --quorum. */
-struct mk_trust compose_hosts_trust(const struct compose_hosts *h);
-/** Says what these hosts tolerate in the file that was written. */
+/** Appends a module's lines about its trust, and about what is public. */
+void compose_hosts_put_choices(const struct compose_hosts *h, struct mk_buf *out);
+/** Sets `acl` and `public` in an organism file. */
+int compose_hosts_put_access(const struct compose_hosts *h, struct mk_buf *io_text);
+/** Says what these hosts tolerate, and who reads and writes, in the file that was written. */
 void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written);
 /** Makes the hosts' relays and `stated` the file's `peers`, if there are relays. */
 int compose_hosts_put_routes(const struct compose_hosts *h, struct mk_buf *io_text,

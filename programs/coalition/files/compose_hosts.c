@@ -6,8 +6,9 @@
 
 #include <coalition/changes.h>
 #include <coalition/service.h>
+#include <internal/access.h>
+#include <internal/choices.h>
 #include <internal/contacts.h>
-#include <internal/tolerance.h>
 #include <internal/unverified.h>
 #include <mosaik/text.h>
 
@@ -90,7 +91,23 @@ void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer)
         mk_buf_put(&h->writers, writer, sizeof *writer);
 }
 
-int compose_hosts_read(struct compose_hosts *h)
+/* An organism is closed unless an option or its author's file opens it, and the option decides. The
+ * modules exist to be read, and cannot keep a list. */
+static void compose_settle_access(struct compose_hosts *h, bool for_modules)
+{
+    const bool restricts = h->listed || h->readers || h->is_public || h->n_admits > 0;
+
+    if (h->open && (h->listed || h->readers))
+        wrong_usage("%s and `--admit all` exclude each other", h->map != NULL ? "--admit-map"
+                                                               : h->listed    ? "--listed"
+                                                                              : "--readers");
+    h->open |= !restricts && h->stated.choices.open == COA_PUBLIC_WRITE;
+    h->is_public |= !h->readers && (for_modules || h->stated.choices.open != COA_PUBLIC_UNSTATED);
+    h->readers = !h->open && !h->is_public;
+    h->listed = !h->open && !for_modules;
+}
+
+int compose_hosts_read(struct compose_hosts *h, bool for_modules)
 {
     struct mk_fault fault;
     size_t second;
@@ -106,11 +123,6 @@ int compose_hosts_read(struct compose_hosts *h)
                               "--hosts: a host has no address, and no contact names a relay; give "
                               "all the lines that `coalition host init --via` printed");
     }
-    if (status == 0 && h->quorum != NULL && h->n < MK_TRUST_MEMBERS_MIN)
-        complain(STATUS_DONE,
-                 "warning: --quorum has no effect with fewer than %u hosts; once there are enough, "
-                 "`coalition host quorum` raises it",
-                 MK_TRUST_MEMBERS_MIN);
     for (unsigned i = 0; status == 0 && i < h->n_admits; i++) {
         const struct mk_str word = mk_str_trim(mk_str_of(h->admits[i]));
         struct mk_peer writer;
@@ -124,9 +136,13 @@ int compose_hosts_read(struct compose_hosts *h)
                 "--admit %s: expected `all`, or a peer id as `coalition key show` prints it",
                 h->admits[i]);
     }
-    if (h->open && h->listed)
-        wrong_usage("%s and `--admit all` exclude each other",
-                    h->map != NULL ? "--admit-map" : "--listed");
+    compose_settle_access(h, for_modules);
+    if (h->quorum != NULL) {
+        h->stated.choices.trusts_all = false;
+        h->stated.choices.keeps_majority = strcmp(h->quorum, "majority") == 0;
+        h->stated.trust.rule =
+            h->stated.choices.keeps_majority ? MK_TRUST_MAJORITY : MK_TRUST_TWO_THIRDS;
+    }
     return status;
 }
 
@@ -160,30 +176,57 @@ const char *compose_hosts_acl(const struct compose_hosts *h)
     return mk_arena_keep(h->arena, &out).p;
 }
 
-struct mk_trust compose_hosts_trust(const struct compose_hosts *h)
+static struct mk_trust compose_trust(const struct compose_hosts *h)
 {
-    if (h->n < MK_TRUST_MEMBERS_MIN)
-        return (struct mk_trust){0};
-    return (struct mk_trust){h->quorum != NULL ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY, 1};
+    return h->n < MK_TRUST_MEMBERS_MIN ? (struct mk_trust){0}
+                                       : coa_choices_new_trust(&h->stated, h->n);
+}
+
+static enum coa_public compose_public(const struct compose_hosts *h)
+{
+    return h->open ? COA_PUBLIC_WRITE : h->readers ? COA_PUBLIC_UNSTATED : COA_PUBLIC_READ;
+}
+
+void compose_hosts_put_choices(const struct compose_hosts *h, struct mk_buf *out)
+{
+    const struct mk_trust trust = compose_trust(h);
+    struct coa_choices choices = h->stated.choices;
+
+    choices.open = compose_public(h);
+    mk_trust_put_toml(out, &trust);
+    coa_choices_put_toml(out, &choices, &trust);
+}
+
+static struct coa_chooser compose_first_chooser(const struct coa_coalition_file *f)
+{
+    unsigned kind = 0;
+
+    if (f->alone != NULL)
+        return coa_chooser_of_organism(f->alone);
+    while (coa_module_body(&f->config, kind) == NULL)
+        kind++;
+    return coa_chooser_of_module(f, kind);
 }
 
 void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written)
 {
-    /* An author's file may state a quorum of its own. */
-    const struct mk_trust trust =
-        written->alone != NULL ? written->alone->notes.trust : compose_hosts_trust(h);
-    const struct mk_tolerance t = mk_tolerance_of(trust.rule, h->n);
+    const struct coa_chooser c = compose_first_chooser(written);
+    const struct mk_tolerance t = mk_tolerance_of(c.notes->trust.rule, h->n);
+    const char *what = written->alone != NULL ? "it" : "its modules";
     struct mk_fault warning;
     struct mk_buf text = {0};
 
-    if (trust.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, written->alone))
+    if (t.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, written->alone))
         complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
-    if (h->n == 0)
-        return;
-    mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);
-    fputs(mk_buf_text(&text), stdout);
-    if (mk_tolerance_gains_by_raise(&t))
-        puts("For a quorum of two thirds, compose it again with --quorum two-thirds.");
+    if (h->n > 0)
+        mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);
+    mk_buf_printf(&text, "Who may read %s: ", what);
+    coa_choices_put_readers(&text, &c);
+    mk_buf_printf(&text, ".\nWho may write to %s: ", what);
+    coa_choices_put_writers(&text, &c);
+    printf("%s.\n", mk_buf_text(&text));
+    if (mk_acl_first_writers(c.acl) != NULL)
+        puts("The owners change the list with `coalition writers`.");
     mk_buf_done(&text);
 }
 
@@ -216,9 +259,21 @@ int compose_hosts_put_routes(const struct compose_hosts *h, struct mk_buf *io_te
                        &fault);
 }
 
+int compose_hosts_put_access(const struct compose_hosts *h, struct mk_buf *io_text)
+{
+    struct mk_fault fault;
+    int rv = coa_text_set(io_text, "acl", compose_hosts_acl(h), &fault);
+
+    if (h->readers)
+        compose_drop_key(io_text, "public");
+    else if (rv == 0)
+        rv = coa_text_set(io_text, "public", h->open ? "\"write\"" : "\"read\"", &fault);
+    return complain_of(rv, &fault);
+}
+
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
 {
-    const enum mk_trust_rule rule = compose_hosts_trust(h).rule;
+    const enum mk_trust_rule rule = compose_trust(h).rule;
     struct mk_fault fault;
     int rv;
 
@@ -226,7 +281,7 @@ int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
         return 0;
     /* It is an epoch of the file's former committee. Until then, one new host could forge data. */
     compose_drop_key(io_text, "trust_since");
-    if (rule == MK_TRUST_ALL) {
+    if (rule == MK_TRUST_ALL && !h->stated.choices.trusts_all) {
         compose_drop_key(io_text, "trust");
         compose_drop_key(io_text, "quorum");
     }
@@ -235,5 +290,7 @@ int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
         rv = coa_text_set(io_text, "trust", "\"majority\"", &fault);
     if (rv == 0 && rule == MK_TRUST_TWO_THIRDS)
         rv = coa_text_set(io_text, "quorum", "\"two-thirds\"", &fault);
+    else if (rv == 0 && rule == MK_TRUST_MAJORITY && h->stated.choices.keeps_majority)
+        rv = coa_text_set(io_text, "quorum", "\"majority\"", &fault);
     return complain_of(rv, &fault);
 }

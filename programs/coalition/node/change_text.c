@@ -5,6 +5,7 @@
 #include "node_address.h"
 #include "operate/owners.h"
 
+#include <internal/choices.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -40,14 +41,13 @@ int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts 
     return 0;
 }
 
-struct mk_tolerance host_change_tolerance(const struct host_change *c,
+struct mk_tolerance host_change_tolerance(const struct host_change *c, struct coa_choices choices,
                                           const struct mk_tolerance *now, bool adds, bool removes)
 {
     const size_t members = now->members + adds - removes;
-    const bool takes = c->takes_trust && now->rule == MK_TRUST_ALL &&
-                       now->members < MK_TRUST_MEMBERS_MIN && members >= MK_TRUST_MEMBERS_MIN;
 
-    return mk_tolerance_of(takes ? MK_TRUST_MAJORITY : now->rule, members);
+    choices.trusts_all = !c->takes_trust; /* the proposal decides that for all its committees */
+    return mk_tolerance_of(coa_choices_next_rule(&choices, now, members), members);
 }
 
 bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
@@ -63,8 +63,12 @@ bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_
         known && c.body.leaves.some && mk_component_lists(component, &c.body.leaves.v);
 
     if (adds || removes) {
+        const struct present_component *own =
+            present_find(proposal_site_present(s), &h->committees.v[i].deployment);
+
         *ret_now = owners_tolerance(component);
-        *ret_next = host_change_tolerance(&c.body, ret_now, adds, removes);
+        *ret_next = host_change_tolerance(
+            &c.body, own != NULL ? own->choices : (struct coa_choices){0}, ret_now, adds, removes);
     }
     mk_arena_done(&c.arena);
     return adds || removes;

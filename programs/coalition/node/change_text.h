@@ -8,7 +8,7 @@
 #include <internal/tolerance.h>
 
 /** What a committee tolerates after c, which adds a host to it, removes one, or both. */
-struct mk_tolerance host_change_tolerance(const struct host_change *c,
+struct mk_tolerance host_change_tolerance(const struct host_change *c, struct coa_choices choices,
                                           const struct mk_tolerance *now, bool adds, bool removes);
 /** The same for the i-th committee of h, by s->status. False: h does not change it. */
 bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,

@@ -125,8 +125,9 @@ struct host_plan {
     const char *address;        /* where others dial this host; NULL: the files say it */
     struct coa_contacts relays; /* none: those of the list in dir */
     /** The files are those of host_public_write() in dir, and are named relative to it. An `http`
-     * of NULL is chosen, and a host on loopback listens only there. */
+     * of NULL is chosen. */
     bool self_contained;
+    bool founds; /* all committees are new, so their files must state the owners' choices */
     /** Gets the path of each organism's file whose rules are a WebAssembly module, terminated. */
     struct mk_buf *code_files;
     struct budget_words budgets; /* they change those of the node file in dir */

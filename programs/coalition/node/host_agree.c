@@ -396,7 +396,7 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
         status = native_withdraw_others(&a->owner, io, a->words.json);
     if (status == 0 &&
         !a->refuse) /* first, so that the raise tends to come before the change that needs it */
-        status = quorum_offer(&a->owner, &io->record.header, !a->yes && !a->words.json);
+        status = quorum_consent_for_change(&a->owner, &io->record.header, a->words.json);
     if (status == 0 && !a->refuse) {
         status = host_additions_accept(&a->owner.site, &io->hash);
         a->restarts |= status == 0 && a->additions.adopts_program;

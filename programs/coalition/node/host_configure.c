@@ -60,6 +60,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     in->plan.files = in->words.v;
     in->plan.n_files = in->words.n;
     in->plan.code_files = &code_files;
+    in->plan.founds = in->found && !path_exists(in->config);
     status = host_node_file(&in->plan, peer, &text, names);
     in->plan.code_files = NULL;
     in->consent.budgets = &in->plan.budgets;

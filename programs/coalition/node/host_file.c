@@ -9,6 +9,7 @@
 #include "project.h"
 #include "known_services.h"
 
+#include <internal/choices.h>
 #include <internal/code_key.h>
 #include <internal/reach.h>
 #include <mosaik/text.h>
@@ -181,7 +182,7 @@ static const char *file_settings_stem(struct draft *d, const char *path, const c
 
 /** own is NULL for a module. */
 static void file_add(struct draft *d, const char *path, const char *name,
-                     const struct coa_organism_file *own, const struct coa_notes *notes)
+                     const struct coa_organism_file *own, struct coa_chooser chooser)
 {
     const struct host_plan *plan = d->plan;
     struct host_wish w = {path, own != NULL ? file_settings_stem(d, path, name) : name,
@@ -189,16 +190,21 @@ static void file_add(struct draft *d, const char *path, const char *name,
     const char *role = NULL, *settings = NULL;
     const char *deployment = file_beside(d, path, name, ".deployment");
     struct mk_buf *line = &d->components;
+    struct mk_fault fault;
+    bool is_first_member;
 
     if (deployment == NULL)
         deployment = file_beside(d, path, w.stem, ".deployment");
-    w.member = file_find_host(d, &notes->committee) ||
-               file_option_for(plan->joins, plan->n_joins, name) != NULL;
+    is_first_member = file_find_host(d, &chooser.notes->committee);
+    w.member = is_first_member || file_option_for(plan->joins, plan->n_joins, name) != NULL;
     if (!w.member && own != NULL)
         role = host_role(plan, own, w.seat, d->peer);
     if (d->status != 0 || (!w.member && role == NULL) || !file_is_first(d, name, own))
         return;
     d->status = file_check_runnable(d, path, name, own);
+    if (d->status == 0 && plan->founds && is_first_member &&
+        coa_choices_check_new(&chooser, mk_str_of(name), plan->listen, &fault) != 0)
+        d->status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (d->status == 0)
         d->status = host_settings(&settings, plan, &w, &d->arena);
     if (own != NULL && coa_code_of(NULL, own->config.content))
@@ -221,7 +227,7 @@ static void file_add(struct draft *d, const char *path, const char *name,
 
 static void file_add_organism(struct draft *d, const char *path, const struct coa_organism_file *f)
 {
-    file_add(d, path, mk_arena_str(&d->arena, f->config.name).p, f, &f->notes);
+    file_add(d, path, mk_arena_str(&d->arena, f->config.name).p, f, coa_chooser_of_organism(f));
     mk_buf_put(&d->contents, f->config.content.p, f->config.content.n);
 }
 
@@ -249,7 +255,7 @@ static void file_add_coalition(struct draft *d, const char *path,
     file_find_host(d, &f->peers);
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         if (f->modules[kind].committee.n > 0)
-            file_add(d, path, coa_module_name(kind), NULL, &f->modules[kind]);
+            file_add(d, path, coa_module_name(kind), NULL, coa_chooser_of_module(f, kind));
         else if (coa_module_body(&f->config, kind) != NULL)
             complain(STATUS_DONE,
                      "warning: %s ships %s without a `committee`, so no host runs it; add the "
@@ -257,7 +263,7 @@ static void file_add_coalition(struct draft *d, const char *path,
                      path, coa_module_name(kind));
     }
     if (f->issuer.committee.n > 0)
-        file_add(d, path, "ticket_issuer", NULL, &f->issuer);
+        file_add(d, path, "ticket_issuer", NULL, coa_chooser_of_issuer(f));
     for (size_t i = 0; i < f->config.organisms.n; i++)
         if (f->organisms[i].organism != NULL)
             file_add_organism(d, mk_files_beside(&d->arena, path, f->organisms[i].config),
@@ -430,10 +436,9 @@ static void file_recall_address(struct draft *d)
 static void file_put(struct draft *d, struct mk_buf *text)
 {
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
-    const char *listen = d->plan->listen != NULL ? d->plan->listen
-                         : d->plan->self_contained && host_is_loopback(address)
-                             ? address
-                             : host_listen_address(&d->arena, address);
+    const char *listen = d->plan->listen != NULL     ? d->plan->listen
+                         : host_is_loopback(address) ? address
+                                                     : host_listen_address(&d->arena, address);
 
     mk_buf_put_str(text, d->plan->self_contained ? "# Written by `coalition host`."
                                                  : "# Written by `coalition host configure`.");

@@ -191,7 +191,8 @@ static int join_write_proposal(struct joining *j)
             continue;
         v[n++] = (struct mk_proposal_committee){c->component.reference.deployment, c->epoch};
         change.takes_trust |= !j->keep_trust && !s->leaves.some && c->trust.rule == MK_TRUST_ALL &&
-                              c->roster.n < MK_TRUST_MEMBERS_MIN;
+                              c->roster.n < MK_TRUST_MEMBERS_MIN &&
+                              !c->component.choices.trusts_all;
     }
     j->change = change;
     j->proposal = host_change_propose(&change, (struct mk_proposal_committees){v, n}, &key, now_ms,
@@ -233,7 +234,7 @@ static void join_print_effects(const struct joining *j)
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
         const struct mk_tolerance now = mk_tolerance_of(c->trust.rule, c->roster.n);
         const struct mk_tolerance next = host_change_tolerance(
-            &j->change, &now, /* adds= */ true,
+            &j->change, c->component.choices, &now, /* adds= */ true,
             s->leaves.some && mk_peer_among(&s->leaves.v, c->roster.v, c->roster.n));
 
         if (!c->chosen || c->seated)

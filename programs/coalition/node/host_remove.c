@@ -127,7 +127,7 @@ static int remove_confirm(struct removing *r, const struct mk_proposal_header *h
     mk_buf_done(&effects);
     status = confirm(r->yes, "This proposes and agrees to remove %s from %zu of your committees.",
                      r->words.v[1], r->n);
-    return status != 0 ? status : quorum_offer(&r->owner, h, !r->yes && !r->words.json);
+    return status != 0 ? status : quorum_consent_for_change(&r->owner, h, r->words.json);
 }
 
 static int remove_propose(struct removing *r)

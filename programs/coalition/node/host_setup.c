@@ -41,6 +41,11 @@ static int setup_check_members(const char *source)
     return status;
 }
 
+static bool setup_founds(const struct setup *s)
+{
+    return s->in->found || (!s->configured && host_key_is_new(s->in->plan.dir));
+}
+
 static int setup_draft(const struct setup *s, struct mk_buf *out, struct mk_buf *code_files,
                        const struct mk_peer *peer)
 {
@@ -53,6 +58,7 @@ static int setup_draft(const struct setup *s, struct mk_buf *out, struct mk_buf 
     plan.files = &file;
     plan.n_files = 1;
     plan.self_contained = true;
+    plan.founds = setup_founds(s) && !s->configured;
     plan.code_files = code_files;
     status = host_node_file(&plan, peer, out, names);
     json_decref(names);
@@ -83,7 +89,7 @@ static int setup_write(const struct setup *s)
         status = host_consent_to_files(&consent, mk_buf_bytes(&code_files));
     if (status == 0)
         status = host_make_folder(host_path(s->arena, dir, HOST_RELEASES));
-    if (status == 0 && (in->found || (!s->configured && host_key_is_new(dir))))
+    if (status == 0 && setup_founds(s))
         status = host_allow_founding(dir);
     if (status == 0)
         status = save_file(s->config, mk_buf_bytes(&text), 0644);

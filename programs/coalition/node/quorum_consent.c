@@ -4,6 +4,7 @@
 #include "operate/owners.h"
 #include "target.h"
 
+#include <internal/cleanup.h>
 #include <internal/output.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -85,38 +86,23 @@ int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
     return host_owner_complain(o, rv, &why);
 }
 
-int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, bool asks)
+int quorum_consent_for_change(struct host_owner *o, const struct mk_proposal_header *change,
+                              bool json)
 {
     struct mk_proposal_committee v[MK_PROPOSAL_COMMITTEES_MAX];
-    struct mk_tolerance now, next, offered = {0};
     struct mk_proposal_view raise = {0};
+    struct mk_tolerance now, next;
     size_t n = 0;
-    int status;
 
     for (size_t i = 0; i < change->committees.n; i++) {
-        const struct mk_proposal_committee *c = &change->committees.v[i];
-
-        if (!host_change_effect(&o->site, &now, &next, change, i) ||
-            !mk_tolerance_wants_raise(&now, &next))
-            continue;
-        asks =
-            asks && owners_raise_blocker(proposal_site_component(&o->site, &c->deployment)) == NULL;
-        offered = next;
-        v[n++] = *c;
+        if (host_change_effect(&o->site, &now, &next, change, i) && now.rule == MK_TRUST_MAJORITY &&
+            next.rule == MK_TRUST_TWO_THIRDS)
+            v[n++] = change->committees.v[i];
     }
     if (n == 0)
         return 0;
-    if (!asks || !owners_offer_raise(&offered))
-        return complain(STATUS_DONE,
-                        "warning: this change lets fewer hosts show two histories; `%s` proposes "
-                        "a quorum that makes up for it",
-                        target_fill("coalition host quorum @ two-thirds", o->dir));
-    status = quorum_consent(o, &raise, (struct mk_proposal_committees){v, n});
-    if (status == 0 && raise.missing > 0)
-        printf("You agree to the raise. It needs %u more of the owners, who are asked the same, or "
-               "run:\n  coalition host agree NODE %s\n",
-               raise.missing, MK_HEX(&raise.hash));
-    else if (status == 0)
-        puts("You agree to the raise, and so does a quorum.");
-    return status;
+    MK_TRY(quorum_consent(o, &raise, (struct mk_proposal_committees){v, n}));
+    if (!json)
+        puts("With this change you also agree that two thirds of the hosts must sign.");
+    return 0;
 }

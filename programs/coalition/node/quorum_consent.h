@@ -9,8 +9,9 @@
  * one. *ret is the one that lacks the fewest owners, lent from o. A status, after a complaint. */
 int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
                    struct mk_proposal_committees committees);
-/** If that change of hosts lets fewer members fork and a raise would help, offers one on a terminal
- * when `asks`, and otherwise names the command. A status, after a complaint. */
-int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, bool asks);
+/** Agrees to the raise that comes with that change of hosts, if one does (coa_choices_next_rule()).
+ * A status, after a complaint. */
+int quorum_consent_for_change(struct host_owner *o, const struct mk_proposal_header *change,
+                              bool json);
 
 #endif

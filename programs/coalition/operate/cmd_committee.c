@@ -105,7 +105,8 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "Switch to trust = \"majority\" permanently, and print the lines to add to your files",
          .given = &trust},
         {"quorum", 0, "Q",
-         "With --trust: `two-thirds` requires two thirds of the members to sign, permanently",
+         "With --trust: how many must sign, `two-thirds` or `majority` (default: two-thirds where "
+         "that tolerates more liars)",
          .text = &quorum},
         {"force", 0, NULL,
          "With trust = \"majority\", change the roster through your own member; a quorum of owners "
@@ -158,10 +159,11 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
         expect_words(&w, 1, 1, syntax.usage);
     in->file = w.v[w.n - 1];
     in->json = w.json;
-    if (quorum != NULL && (!trust || strcmp(quorum, "two-thirds") != 0))
-        wrong_usage("--quorum goes with --trust, and must be two-thirds");
+    in->keeps_majority = quorum != NULL && strcmp(quorum, "majority") == 0;
+    if (quorum != NULL && (!trust || (!in->keeps_majority && strcmp(quorum, "two-thirds") != 0)))
+        wrong_usage("--quorum goes with --trust, and must be two-thirds or majority");
     if (trust)
-        in->takes = quorum != NULL ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY;
+        in->takes = quorum != NULL && !in->keeps_majority ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY;
     in->wait |= in->recover;
     if (!in->timeout_given)
         in->timeout_ms = in->check ? WAIT_CHECK_MS : COMMITTEE_WAIT_MS;

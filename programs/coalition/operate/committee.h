@@ -23,6 +23,7 @@ struct committee_input {
     const char *order;
     bool force, yes, cancel, may_stop;
     enum mk_trust_rule takes; /* with the next roster */
+    bool keeps_majority;      /* --quorum majority */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
     bool follows;               /* `file` may be from before a rotation */

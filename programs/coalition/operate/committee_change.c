@@ -18,6 +18,8 @@
 #include <mosaik/node.h>
 #include <mosaik/records.h>
 
+#include <internal/choices.h>
+
 #include <string.h>
 
 #define ASK_AGAIN_MS 2000u
@@ -64,14 +66,29 @@ static void committee_ask_service(const struct component *c, const struct roster
     mk_arena_done(&a);
 }
 
-static int committee_next_roster(const struct committee_input *in, const struct component *c,
+/* The rule that comes with the next roster: the safest that the owners have not declined. */
+static enum mk_trust_rule committee_next_rule(const struct committee_input *in,
+                                              const struct component *c,
+                                              const struct committee_view *v, size_t members)
+{
+    const struct mk_tolerance now = owners_tolerance(v->component);
+    const struct mk_tolerance asked = mk_tolerance_of(in->takes, members);
+    const enum mk_trust_rule rule = coa_choices_next_rule(&c->choices, &now, members);
+
+    if (in->takes != MK_TRUST_ALL)
+        return mk_tolerance_gains_by_raise(&asked) && !in->keeps_majority ? MK_TRUST_TWO_THIRDS
+                                                                          : in->takes;
+    return rule > now.rule ? rule : MK_TRUST_ALL;
+}
+
+static int committee_next_roster(struct committee_input *in, const struct component *c,
                                  const struct committee_view *v, struct mk_roster *ret,
                                  struct mk_peer peers[2 * MK_ROSTER_MAX])
 {
     struct mk_peer members[MK_ROSTER_MAX];
     struct mk_roster present;
     struct mk_id id;
-    const struct roster_change change = {
+    struct roster_change change = {
         {in->add, in->n_add}, {in->leaving, in->n_remove}, in->takes, in->cancel};
     int status = owners_roster(&present, &id, members, v->component, &c->reference, v->address);
 
@@ -82,6 +99,7 @@ static int committee_next_roster(const struct committee_input *in, const struct 
     if (status == 0)
         status = roster_change_check_unlisted(&change, c, v->component, &present);
     if (status == 0 && !in->cancel) {
+        change.takes = in->takes = committee_next_rule(in, c, v, ret->peers.n);
         roster_change_warn(&change, v->component, ret);
         committee_ask_service(c, &change, present.peers);
     }
@@ -237,13 +255,6 @@ static int committee_transfer_role(struct agent *a, struct mk_network *asker,
                     v->component->leader.some ? MK_HEX(&v->component->leader.v) : "");
 }
 
-/* Signatures that were made elsewhere cover only the change that their owners saw. */
-static bool committee_may_offer(const struct committee_input *in)
-{
-    return in->n_add + in->n_remove > 0 && in->takes == MK_TRUST_ALL &&
-           in->signing.by.n_made == 0 && !in->yes && !in->json;
-}
-
 /* A member that does not lead passes a proposal on, and the leader may refuse it for what passes (a
  * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
  * asked again until the epoch begins. Asking twice does no harm. 0: some change has begun that
@@ -303,13 +314,6 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
 
     if (status != 0)
         return status;
-    if (committee_may_offer(in)) {
-        const uint32_t left_ms = left_until(deadline);
-
-        if (roster_change_offer_raise(v->component, &next))
-            in->takes = MK_TRUST_TWO_THIRDS;
-        deadline = deadline_in(left_ms); /* the time for the answer does not count */
-    }
     if (in->transfer || in->cancel)
         return committee_request_epoch(a, asker, c, v, in, &next, deadline);
     kept = mk_peer_status_share(v->health.best->status);
@@ -358,7 +362,7 @@ static int committee_open_asker(const struct committee_input *in, struct agent *
     return complain_of(rv, &fault);
 }
 
-static int committee_print_message(const struct committee_input *in, const struct component *c,
+static int committee_print_message(struct committee_input *in, const struct component *c,
                                    const struct committee_view *v)
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];

@@ -49,14 +49,6 @@ void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next
     coa_prompt_warn(now, next, owners_print_warning, NULL);
 }
 
-bool owners_offer_raise(const struct mk_tolerance *next)
-{
-    if (!mk_os_is_interactive())
-        return false;
-    flush_output();
-    return coa_prompt_offer_raise(next);
-}
-
 const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component)
 {
     for (size_t i = 0; i < component->n_links; i++) {

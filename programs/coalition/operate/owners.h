@@ -13,8 +13,6 @@ struct mk_tolerance owners_tolerance(const struct mk_component_status *component
 struct mk_tolerance owners_shown_tolerance(const json_t *shown);
 /** Warns of each thing that `next` tolerates less than `now`. */
 void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next);
-/** Asks a person whether two thirds of `next` are to sign. False without a terminal. */
-bool owners_offer_raise(const struct mk_tolerance *next);
 /** A linked member whose release cannot raise the quorum, or NULL; lent. */
 const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component);
 /** A line on how many members it takes to forge and to fork; none if the status does not say. */

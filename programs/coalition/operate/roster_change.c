@@ -106,16 +106,6 @@ void roster_change_warn(const struct roster_change *x, const struct mk_component
                  margin, then.spare);
 }
 
-bool roster_change_offer_raise(const struct mk_component_status *component,
-                               const struct mk_roster *next)
-{
-    const struct mk_tolerance now = owners_tolerance(component);
-    const struct mk_tolerance then = mk_tolerance_of(now.rule, next->peers.n);
-
-    return mk_tolerance_wants_raise(&now, &then) && owners_raise_blocker(component) == NULL &&
-           owners_offer_raise(&then);
-}
-
 struct mk_fault roster_change_advice(const struct mk_component_status *component,
                                      const struct mk_roster *next)
 {

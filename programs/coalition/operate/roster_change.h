@@ -27,9 +27,6 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
 /** Warns if the next roster tolerates fewer failed or Byzantine members than the present one. */
 void roster_change_warn(const struct roster_change *x, const struct mk_component_status *component,
                         const struct mk_roster *next);
-/** If a quorum of two thirds would undo that loss, offers it on a terminal. True: it is wanted. */
-bool roster_change_offer_raise(const struct mk_component_status *component,
-                               const struct mk_roster *next);
 /** A clause on what to do about a change that has not begun yet; empty if it has. */
 struct mk_fault roster_change_advice(const struct mk_component_status *component,
                                      const struct mk_roster *next);

@@ -12,6 +12,7 @@
 #include "host/emit.h"
 #include "up.h"
 
+#include <internal/choices.h>
 #include <mosaik/deployment.h>
 
 int up_put_file(const char *path, struct mk_buf *taken)
@@ -25,12 +26,6 @@ int up_put_file(const char *path, struct mk_buf *taken)
 static const char *layout_hex_of(struct up *u, const struct mk_key *key)
 {
     return mk_peer_hex(&key->peer, mk_arena_take(&u->arena, MK_ID_HEX));
-}
-
-/** A new committee has the trust from its founding, whenever the file's own took it. */
-static struct mk_trust layout_trust_of(const struct coa_notes *notes)
-{
-    return (struct mk_trust){notes->trust.rule, notes->trust.rule != MK_TRUST_ALL};
 }
 
 static struct emit_component layout_anchors_of(struct up *u, const struct part *p)
@@ -101,7 +96,8 @@ static int layout_write_local(struct up *u)
         e.modules[p->kind] = layout_anchors_of(u, p);
     e.issuer = layout_anchors_of(u, &u->parts[0]);
     e.issuer.operator_ = e.operator_;
-    e.issuer.trust = layout_trust_of(&u->file.issuer);
+    e.issuer.trust =
+        (struct mk_trust){u->file.issuer.trust.rule, u->file.issuer.trust.rule != MK_TRUST_ALL};
     if (e.issuer.trust.rule != MK_TRUST_ALL && e.issuer.n_committee < MK_TRUST_MEMBERS_MIN)
         return complain(
             STATUS_USAGE,
@@ -130,7 +126,7 @@ int up_lay_out(struct up *u)
     int rv = up_plan_nodes(u);
 
     for (unsigned i = 0; i < u->n_parts; i++)
-        u->parts[i].trust = layout_trust_of(u->parts[i].notes);
+        u->parts[i].trust = coa_choices_new_trust(u->parts[i].notes, u->parts[i].n);
     if (rv == 0)
         rv = up_save_operators(u);
     if (rv == 0)

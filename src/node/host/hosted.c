@@ -85,6 +85,17 @@ struct mk_node *mk_host_node(const struct mk_host *h)
     return h->of;
 }
 
+bool mk_hosted_has_log(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_id *id;
+
+    for (size_t cursor = 0; (id = mk_store_next_used(n->store, &cursor)) != NULL;) {
+        if (mk_id_eq(id, deployment))
+            return true;
+    }
+    return false;
+}
+
 bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
