@@ -21,6 +21,7 @@
 #include "collections/certificate.h"
 
 #include <internal/checked.h>
+#include <internal/cleanup.h>
 #include <mosaik/cause.h>
 
 #include <string.h>
@@ -76,26 +77,44 @@ void mk_rosters_founded(struct mk_state *s)
 
 /* --- seats ----------------------------------------------------------------------------- */
 
-int mk_seat_check(const struct mk_state *s, const struct mk_seat *x)
+static bool roster_seat_fits(const struct mk_state *s, const uint64_t *seats,
+                             const struct mk_seat *x)
 {
     int slot = mk_roster_slot(&s->roster, &x->peer);
 
-    if (!s->founded || slot < 0 || x->raft_id == 0 || s->seats[slot] != x->before)
-        return MK_EREFUSED;
+    if (!s->founded || slot < 0 || x->raft_id == 0 || seats[slot] != x->before)
+        return false;
     for (size_t i = 0; i < s->roster.peers.n; i++)
-        if (s->seats[i] == x->raft_id)
-            return MK_EREFUSED;
-    return 0;
+        if (seats[i] == x->raft_id)
+            return false;
+    return true;
 }
 
-static void roster_seat(struct mk_state *s, const struct mk_seat *x, bool allowed,
+int mk_seat_check(const struct mk_state *s, const struct mk_seat *x)
+{
+    return roster_seat_fits(s, s->seats, x) ? 0 : MK_EREFUSED;
+}
+
+bool mk_seats_take(uint64_t *seats, const struct mk_state *s, enum mk_logged_tag kind,
+                   const struct mk_seat *x)
+{
+    const bool allowed = kind == mk_logged_SignedSeat
+                             ? mk_state_tolerates_liars(s)
+                             : !mk_state_tolerates_liars(s) || MK_PLANTED(UNSIGNED_SEAT);
+
+    if (!allowed || !roster_seat_fits(s, seats, x))
+        return false;
+    seats[mk_roster_slot(&s->roster, &x->peer)] = x->raft_id;
+    return true;
+}
+
+static void roster_seat(struct mk_state *s, enum mk_logged_tag kind, const struct mk_seat *x,
                         struct mk_applied *ret)
 {
-    if (!allowed || mk_seat_check(s, x) != 0) {
+    if (!mk_seats_take(s->seats, s, kind, x)) {
         ret->refused = true;
         return;
     }
-    s->seats[mk_roster_slot(&s->roster, &x->peer)] = x->raft_id;
     s->membership_index = s->index;
     ret->membership = true;
     ret->sender = x->peer;
@@ -104,7 +123,7 @@ static void roster_seat(struct mk_state *s, const struct mk_seat *x, bool allowe
 
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret)
 {
-    roster_seat(s, x, !mk_state_tolerates_liars(s) || MK_PLANTED(UNSIGNED_SEAT), ret);
+    roster_seat(s, mk_logged_Seat, x, ret);
 }
 
 void mk_seat_message(struct mk_buf *out, const struct mk_id *deployment, uint64_t raft_id)
@@ -114,17 +133,21 @@ void mk_seat_message(struct mk_buf *out, const struct mk_id *deployment, uint64_
     mk_buf_put_u64le(out, raft_id);
 }
 
+bool mk_seat_is_signed(const struct mk_signed_seat *x, const struct mk_id *deployment)
+{
+    MK_AUTO_BUF(m);
+
+    mk_seat_message(&m, deployment, x->seat.raft_id);
+    return mk_verify(&x->seat.peer, mk_buf_bytes(&m), &x->signature) == 0;
+}
+
 void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
                           struct mk_applied *ret)
 {
-    struct mk_buf m = {0};
-
-    mk_seat_message(&m, &s->deployment, x->seat.raft_id);
-    roster_seat(s, &x->seat,
-                mk_state_tolerates_liars(s) &&
-                    mk_verify(&x->seat.peer, mk_buf_bytes(&m), &x->signature) == 0,
-                ret);
-    mk_buf_done(&m);
+    if (mk_seat_is_signed(x, &s->deployment))
+        roster_seat(s, mk_logged_SignedSeat, &x->seat, ret);
+    else
+        ret->refused = true;
 }
 
 /* --- proposals ---------------------------------------------------------------------------- */

@@ -4,6 +4,7 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/cleanup.h>
 #include <internal/code_hooks.h>
 
 #include <stdio.h>
@@ -12,10 +13,25 @@
 #define RUNS_FORESEEN_MAX 4096u
 #define RUNS_FACTOR_MAX 100u
 
+/* A ballot, or an entry that may change a seat, and so which ballots count. */
 struct runs_foreseen {
     uint64_t index;
-    struct mk_skip_ballot ballot;
-    bool unseats; /* it is no ballot: that member and Raft id lose their seat */
+    enum mk_logged_tag kind;
+    union {
+        struct mk_skip_ballot ballot;
+        struct mk_seat seat; /* of a Seat or a SignedSeat */
+        struct mk_signed_claim statement;
+    };
+    /* A statement's signature is for one epoch, which may not have begun when it is shown. */
+    uint64_t checked_in; /* 0: none yet */
+    bool is_signed;
+};
+
+/* What the foreseen entries make of the state's seats and tally. */
+struct runs_ahead {
+    uint64_t seats[MK_ROSTER_MAX];
+    uint64_t since[MK_ROSTER_MAX]; /* of each member's next Seat statement */
+    struct mk_tally tally;
 };
 
 /* --- notes ------------------------------------------------------------------------------------ */
@@ -127,44 +143,54 @@ const char *mk_run_cause_name(enum mk_run_cause c)
 
 /* --- looking ahead ---------------------------------------------------------------------------- */
 
-static const struct runs_foreseen *runs_foreseen(const struct mk_state *s, size_t *ret_n)
+static struct runs_foreseen *runs_foreseen(const struct mk_state *s, size_t *ret_n)
 {
     *ret_n = s->runs.foreseen.n / sizeof(struct runs_foreseen);
-    return (const struct runs_foreseen *)(const void *)s->runs.foreseen.p;
+    return (struct runs_foreseen *)(void *)s->runs.foreseen.p;
 }
 
 bool mk_state_foresees(struct mk_bytes entry)
 {
-    return entry.n >= 2 && (entry.p[1] == mk_logged_Ballot || entry.p[1] == mk_logged_Seat ||
-                            entry.p[1] == mk_logged_SignedSeat);
+    return entry.n >= 2 &&
+           (entry.p[1] == mk_logged_Ballot || entry.p[1] == mk_logged_Seat ||
+            entry.p[1] == mk_logged_SignedSeat || entry.p[1] == mk_logged_Statement);
+}
+
+/* false: it cannot change the tally, in this epoch or a later one. */
+static bool runs_read_ahead(const struct mk_state *s, struct runs_foreseen *ret,
+                            struct mk_bytes entry)
+{
+    MK_AUTO_ARENA(arena);
+    struct mk_logged e;
+
+    if (mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0)
+        return false;
+    ret->kind = (enum mk_logged_tag)e.tag;
+    if (e.tag == mk_logged_Ballot) {
+        ret->ballot = e.u.ballot;
+        return mk_skip_ballot_is_signed(&e.u.ballot, &s->deployment);
+    }
+    if (e.tag == mk_logged_Statement) {
+        if (e.u.statement.claim.tag != mk_claim_Seat)
+            return false;
+        ret->statement = e.u.statement;
+        return true;
+    }
+    ret->seat = e.tag == mk_logged_Seat ? e.u.seat : e.u.signed_seat.seat;
+    return !mk_state_log_is_untrusted(s) &&
+           (e.tag == mk_logged_Seat || mk_seat_is_signed(&e.u.signed_seat, &s->deployment));
 }
 
 bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
 {
     struct runs_foreseen next = {index};
-    struct mk_arena none = {0};
-    struct mk_logged e;
 
-    if (!mk_state_foresees(entry) || index <= s->index)
+    if (!mk_state_foresees(entry) || index <= s->index || !runs_read_ahead(s, &next, entry))
         return true;
-    if (mk_state_log_is_untrusted(s) && entry.p[1] != mk_logged_Ballot)
-        return true; /* it will be refused, and must not hide a skip */
     s->runs.foreseen_cut = s->runs.foreseen.n == RUNS_FORESEEN_MAX * sizeof next;
-    if (s->runs.foreseen_cut)
-        return false;
-    if (mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &none, NULL) != 0)
-        return true;
-    next.unseats = e.tag != mk_logged_Ballot;
-    if (next.unseats) {
-        const struct mk_seat *seat = e.tag == mk_logged_Seat ? &e.u.seat : &e.u.signed_seat.seat;
-
-        next.ballot = (struct mk_skip_ballot){seat->peer, seat->before};
-    } else {
-        next.ballot = e.u.ballot;
-    }
-    if (next.unseats || mk_skip_ballot_is_signed(&next.ballot, &s->deployment))
+    if (!s->runs.foreseen_cut)
         mk_buf_put(&s->runs.foreseen, &next, sizeof next);
-    return true;
+    return !s->runs.foreseen_cut;
 }
 
 void mk_state_forget_foreseen(struct mk_state *s)
@@ -173,17 +199,37 @@ void mk_state_forget_foreseen(struct mk_state *s)
     s->runs.foreseen_cut = false;
 }
 
-/* Counts one foreseen entry. A vote ends with its disk's seat, which the state does not know yet.
- */
-static const struct mk_skip *runs_count_ahead(struct mk_tally *t, const struct mk_state *s,
-                                              const struct runs_foreseen *x)
+static void runs_statement_ahead(struct runs_ahead *a, const struct mk_state *s,
+                                 struct runs_foreseen *x)
 {
-    if (!x->unseats)
-        return mk_tally_count(t, s, x->index, &x->ballot) ? mk_tally_decided(t, x->index) : NULL;
-    for (size_t i = 0; i < t->n_ballots; i++)
-        if (t->ballots[i].raft_id == x->ballot.raft_id &&
-            mk_peer_eq(&t->ballots[i].member, &x->ballot.member))
-            t->ballots[i].withdrawn = true;
+    const int slot = mk_roster_slot(&s->roster, &x->statement.member);
+
+    if (!mk_state_log_is_untrusted(s) || slot < 0 || x->statement.applied < a->since[slot] ||
+        !mk_claim_changes_seat(&x->statement.claim, a->seats[slot]))
+        return;
+    if (x->checked_in != s->roster.epoch) {
+        x->checked_in = s->roster.epoch;
+        x->is_signed = mk_statement_is_valid(s, &x->statement, /* since= */ 0);
+    }
+    if (!x->is_signed)
+        return;
+    a->seats[slot] = x->statement.claim.u.seat;
+    a->since[slot] = x->index;
+}
+
+/* Returns the skip that the entry decides, or NULL. Only the present epoch can skip the present
+ * run, so its rules judge every entry. */
+static const struct mk_skip *runs_count_ahead(struct runs_ahead *a, const struct mk_state *s,
+                                              struct runs_foreseen *x)
+{
+    if (x->kind == mk_logged_Ballot)
+        return mk_tally_count(&a->tally, s, a->seats, x->index, &x->ballot)
+                   ? mk_tally_decided(&a->tally, x->index)
+                   : NULL;
+    if (x->kind == mk_logged_Statement)
+        runs_statement_ahead(a, s, x);
+    else if (!mk_state_log_is_untrusted(s))
+        (void)mk_seats_take(a->seats, s, x->kind, &x->seat); /* a refused one changes nothing */
     return NULL;
 }
 
@@ -193,32 +239,34 @@ static bool runs_foresees_ballot_on(const struct mk_state *s, uint64_t index)
     const struct runs_foreseen *v = runs_foreseen(s, &n);
 
     for (size_t i = 0; i < n; i++)
-        if (v[i].ballot.place.index == index)
+        if (v[i].kind == mk_logged_Ballot && v[i].ballot.place.index == index)
             return true;
     return false;
 }
 
-/* In an untrusted log, a faulty member can hide a skip behind many ballots, or by voting with a
- * seat that the state does not know yet. It cannot hide the honest votes otherwise. */
+/* In an untrusted log, a faulty member can hide a skip behind many ballots or Seats. */
 static bool runs_skip_may_be_hidden(const struct mk_state *s)
 {
-    return mk_state_log_is_untrusted(s) &&
-           (s->runs.foreseen_cut || runs_foresees_ballot_on(s, s->index));
+    return mk_state_log_is_untrusted(s) && s->runs.foreseen_cut;
 }
 
 /* The index at which the foreseen ballots skip the present run; 0: they do not. */
-static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id *id)
+static uint64_t runs_look_ahead(struct mk_state *s, const struct mk_run_id *id)
 {
     size_t n;
-    const struct runs_foreseen *v = runs_foreseen(s, &n);
-    struct mk_tally tally;
+    struct runs_foreseen *v = runs_foreseen(s, &n);
+    struct runs_ahead ahead = {};
     uint64_t index = 0;
 
     if (!runs_foresees_ballot_on(s, id->index))
         return 0;
-    tally = mk_tally_copy(&s->tally);
+    for (size_t i = 0; i < s->roster.peers.n; i++) {
+        ahead.seats[i] = s->seats[i];
+        ahead.since[i] = mk_statements_since(s, i, mk_claim_Seat);
+    }
+    ahead.tally = mk_tally_copy(&s->tally);
     for (size_t i = 0; i < n; i++) {
-        const struct mk_skip *skip = runs_count_ahead(&tally, s, &v[i]);
+        const struct mk_skip *skip = runs_count_ahead(&ahead, s, &v[i]);
 
         if (skip != NULL && skip->place.skips == id->skips) {
             const struct mk_run_id skipped = runs_id_of(&skip->place);
@@ -227,7 +275,7 @@ static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id
             break;
         }
     }
-    mk_tally_done(&tally);
+    mk_tally_done(&ahead.tally);
     return index;
 }
 

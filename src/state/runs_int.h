@@ -14,10 +14,10 @@ struct mk_tally {
     uint64_t settled_at; /* the last Settled entry; no snapshot is taken between it and a Propose */
 };
 
-/** Counts a ballot with a good signature, which stands at that index. s gives the roster and the
- * seats. false: it does not count. */
-bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index,
-                    const struct mk_skip_ballot *b);
+/** Counts a ballot with a good signature, which stands at that index. s gives the roster, and
+ * `seats` its seats at that index. false: it does not count. */
+bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, const uint64_t *seats,
+                    uint64_t index, const struct mk_skip_ballot *b);
 void mk_tally_skip(struct mk_tally *t, const struct mk_run_place *place, uint64_t index);
 /** The skip that the entry at that index has just decided; NULL: none. */
 const struct mk_skip *mk_tally_decided(const struct mk_tally *t, uint64_t index);
@@ -40,7 +40,7 @@ struct mk_local_runs {
     bool alone;
     uint64_t completed, recorded;
     struct mk_buf notes, foreseen;
-    bool foreseen_cut; /* the last ballot that was shown had no room */
+    bool foreseen_cut; /* the last entry that was shown had no room */
     /* Of the present entry. */
     struct mk_bytes entry;
     uint32_t n_entered;

@@ -125,18 +125,21 @@ static size_t skips_slot(const struct mk_tally *t, const struct mk_peer *member)
 }
 
 /* The vote of a disk that was lost does not bind the member's next disk. */
-static bool skips_is_seated(const struct mk_state *s, const struct mk_skip_ballot *b)
+static bool skips_is_seated(const struct mk_state *s, const uint64_t *seats,
+                            const struct mk_skip_ballot *b)
 {
-    return b->raft_id != 0 && b->raft_id == mk_state_seat(s, &b->member);
+    const int slot = mk_roster_slot(&s->roster, &b->member);
+
+    return slot >= 0 && b->raft_id != 0 && b->raft_id == seats[slot];
 }
 
 static unsigned skips_votes(const struct mk_tally *t, const struct mk_state *s,
-                            const struct mk_run_place *place)
+                            const uint64_t *seats, const struct mk_run_place *place)
 {
     unsigned n = 0;
 
     for (size_t i = 0; i < t->n_ballots; i++)
-        n += !t->ballots[i].withdrawn && skips_is_seated(s, &t->ballots[i]) &&
+        n += !t->ballots[i].withdrawn && skips_is_seated(s, seats, &t->ballots[i]) &&
              mk_run_place_eq(&t->ballots[i].place, place);
     return n;
 }
@@ -158,13 +161,13 @@ static bool skips_follows_last(const struct mk_tally *t, const struct mk_run_pla
                                           (p->index == last->index && p->number > last->number));
 }
 
-bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index,
-                    const struct mk_skip_ballot *b)
+bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, const uint64_t *seats,
+                    uint64_t index, const struct mk_skip_ballot *b)
 {
     const size_t slot = skips_slot(t, &b->member);
 
-    if (!skips_is_seated(s, b) || b->place.epoch != s->roster.epoch || b->place.index >= index ||
-        !skips_follows_last(t, &b->place) || slot == MK_ROSTER_MAX)
+    if (!skips_is_seated(s, seats, b) || b->place.epoch != s->roster.epoch ||
+        b->place.index >= index || !skips_follows_last(t, &b->place) || slot == MK_ROSTER_MAX)
         return false;
     if (slot < t->n_ballots && t->ballots[slot].raft_id == b->raft_id &&
         mk_skip_ballot_cmp(b, &t->ballots[slot]) <= 0 && !MK_PLANTED(REPLAYED_BALLOT))
@@ -172,7 +175,7 @@ bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index
     skips_allocate(t);
     t->ballots[slot] = *b;
     t->n_ballots = mk_max(t->n_ballots, slot + 1);
-    if (!b->withdrawn && skips_votes(t, s, &b->place) + MK_PLANTED(FEW_VOTES) >=
+    if (!b->withdrawn && skips_votes(t, s, seats, &b->place) + MK_PLANTED(FEW_VOTES) >=
                              mk_trust_quorum(&s->trust, &s->roster))
         mk_tally_skip(t, &b->place, index);
     return true;
@@ -242,7 +245,7 @@ bool mk_state_takes_ballots(const struct mk_state *s)
 void mk_apply_ballot(struct mk_state *s, const struct mk_skip_ballot *b, struct mk_applied *ret)
 {
     ret->refused = !mk_state_takes_ballots(s) || !mk_skip_ballot_is_signed(b, &s->deployment) ||
-                   !mk_tally_count(&s->tally, s, s->index, b);
+                   !mk_tally_count(&s->tally, s, s->seats, s->index, b);
     if (mk_tally_decided(&s->tally, s->index) == NULL)
         return;
     mk_runs_decided(s, mk_tally_decided(&s->tally, s->index));
@@ -310,7 +313,7 @@ const struct mk_skip_ballot *mk_state_ballot(const struct mk_state *s, const str
 {
     const size_t slot = skips_slot(&s->tally, member);
 
-    return slot < s->tally.n_ballots && skips_is_seated(s, &s->tally.ballots[slot])
+    return slot < s->tally.n_ballots && skips_is_seated(s, s->seats, &s->tally.ballots[slot])
                ? &s->tally.ballots[slot]
                : NULL;
 }
@@ -327,5 +330,5 @@ bool mk_state_outdates(const struct mk_state *s, const struct mk_skip_ballot *b)
 
 unsigned mk_state_votes(const struct mk_state *s, const struct mk_run_place *place)
 {
-    return skips_votes(&s->tally, s, place);
+    return skips_votes(&s->tally, s, s->seats, place);
 }

@@ -162,6 +162,12 @@ void mk_rosters_founded(struct mk_state *s); /* the genesis was applied */
 bool mk_state_is_dormant(const struct mk_state *s, unsigned surface);
 /** The refusal of `what` where mk_state_authorises() is false. */
 int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_fault *reterr);
+[[nodiscard]] bool mk_seat_is_signed(const struct mk_signed_seat *x,
+                                     const struct mk_id *deployment);
+/** Applies a Seat, or a SignedSeat with a good signature, to these seats of s's roster. false: it
+ * is refused. */
+bool mk_seats_take(uint64_t *seats, const struct mk_state *s, enum mk_logged_tag kind,
+                   const struct mk_seat *x);
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
 void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
                           struct mk_applied *ret);

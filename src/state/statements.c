@@ -103,6 +103,11 @@ static const struct mk_claim_row *statements_row(const struct mk_state *s, size_
                                       : &empty;
 }
 
+uint64_t mk_statements_since(const struct mk_state *s, size_t slot, enum mk_claim_tag topic)
+{
+    return statements_row(s, slot, topic)->since;
+}
+
 /* claim is copied; NULL: none stands. */
 static void statements_put(struct mk_state *s, size_t slot, size_t topic, uint64_t since,
                            const struct mk_claim *claim)
@@ -250,11 +255,16 @@ static bool statements_wants_any_check(const struct mk_claim *c)
     return c->tag == mk_claim_Check && c->u.nonce == 0;
 }
 
+bool mk_claim_changes_seat(const struct mk_claim *c, uint64_t seat)
+{
+    return c->u.seat != 0 && c->u.seat != seat;
+}
+
 static bool statements_is_timely(const struct mk_state *s, size_t slot, const struct mk_claim *c)
 {
     switch ((enum mk_claim_tag)c->tag) {
     case mk_claim_Seat:
-        return c->u.seat != 0 && c->u.seat != s->seats[slot];
+        return mk_claim_changes_seat(c, s->seats[slot]);
     case mk_claim_Settled:
         return s->statements.held != NULL && !statements_row(s, slot, c->tag)->stands;
     case mk_claim_Knows:

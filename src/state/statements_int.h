@@ -20,6 +20,10 @@ struct mk_stated {
 /** Did its member sign it in this epoch, after applying the entry at `since`? */
 [[nodiscard]] bool mk_statement_is_valid(const struct mk_state *s, const struct mk_signed_claim *x,
                                          uint64_t since);
+/** The `since` for the next statement on a topic, by the member at that place in the roster. */
+uint64_t mk_statements_since(const struct mk_state *s, size_t slot, enum mk_claim_tag topic);
+/** Does that Seat claim name another disk than `seat`? */
+bool mk_claim_changes_seat(const struct mk_claim *c, uint64_t seat);
 /** Would it count, if it were applied now? */
 bool mk_statement_counts(const struct mk_state *s, const struct mk_signed_claim *x);
 void mk_apply_statement(struct mk_state *s, const struct mk_signed_claim *x,

@@ -483,27 +483,104 @@ static unsigned factor_in_replay(unsigned other_ballots)
     return factor;
 }
 
-/* A liar hides it behind many ballots, or by voting with a new seat. */
-static void a_run_has_a_limit_if_its_skip_may_be_hidden(void **state)
+/* Begins another log, in which a minority may lie, with a run that the slow member abandons. */
+static void open_with_doubt(void **state, bool untrusted)
 {
     const struct mk_write_command x = {1, 1, MK_WRITE_LIFE_MS, MK_BYTES("x", 1)};
     struct mk_logged e = {mk_logged_Write, .u.write.commands = {&x, 1}};
 
     close_bed(state);
-    untrusted_log = true;
+    untrusted_log = untrusted;
     open_at(MK_TRUST_MAJORITY, MK_PROTOCOL_SKIPS);
     mk_write_sign(&e.u.write, &bed.keys[0], &bed.roster.deployment);
     assert_true(append(e));
+}
+
+/* A liar hides it behind many ballots. */
+static void a_run_has_a_limit_if_its_skip_may_be_hidden(void **state)
+{
+    open_with_doubt(state, /* untrusted= */ true);
     assert_int_equal(factor_in_replay(10), 0);
     assert_int_equal(factor_in_replay(5000), 100);
+}
 
-    assert_true(append(mk_statement_seat(bed.slow.s, &bed.keys[0], 99)));
-    e = ballot(0, doubt(0), 0, false);
-    e.u.ballot.raft_id = 99;
+/* The entry that moves member 0 to another disk, in the present kind of log. */
+static struct mk_logged seat(unsigned signer, uint64_t before, uint64_t raft_id)
+{
+    struct mk_logged e = {mk_logged_SignedSeat, .u.signed_seat = {{bed.peers[0], before, raft_id}}};
+    struct mk_buf m = {0};
+
+    if (!mk_state_tolerates_liars(bed.slow.s))
+        return (struct mk_logged){mk_logged_Seat, .u.seat = {bed.peers[0], before, raft_id}};
+    if (untrusted_log) {
+        e = mk_statement_seat(bed.slow.s, &bed.keys[signer], raft_id);
+        e.u.statement.member = bed.peers[0];
+        return e;
+    }
+    mk_seat_message(&m, &bed.roster.deployment, raft_id);
+    mk_sign(&bed.keys[signer], mk_buf_bytes(&m), &e.u.signed_seat.signature);
+    mk_buf_done(&m);
+    return e;
+}
+
+static bool vote_from_disk(uint64_t raft_id, uint32_t attempt)
+{
+    struct mk_logged e = ballot(0, doubt(0), attempt, false);
+
+    e.u.ballot.raft_id = raft_id;
     mk_skip_ballot_sign(&e.u.ballot, &bed.keys[0], &bed.roster.deployment);
-    assert_true(append(e) && vote(1, doubt(0)) && vote(2, doubt(0)));
-    assert_int_equal(mk_state_n_skips(bed.slow.s), 1);
-    assert_int_equal(factor_in_replay(0), 100);
+    return append(e);
+}
+
+/* A member that is shown the log starts the run unless the log skips it, and need not rewind. */
+static void assert_foreseen(bool skipped)
+{
+    struct member late;
+
+    assert_int_equal(mk_state_n_skips(bed.slow.s), skipped);
+    replay(&late, "", 1);
+    assert_int_equal(late.counter->started, !skipped);
+    assert_false(mk_state_in_doubt(late.s));
+    assert_true(same_state(&late, skipped ? &bed.slow : &bed.fast));
+    member_close(&late);
+}
+
+static void check_votes_of_two_disks(void)
+{
+    assert_true(vote_from_disk(10, 0) && append(seat(0, 10, 99)));
+    assert_true(vote(1, doubt(0)) && vote(2, doubt(0)));
+    assert_foreseen(false);
+    assert_false(vote_from_disk(10, 1));
+    assert_foreseen(false);
+    assert_true(vote_from_disk(99, 0));
+    assert_foreseen(true);
+}
+
+static void only_the_vote_of_the_seated_disk_is_foreseen(void **state)
+{
+    execute("x");
+    check_votes_of_two_disks();
+    for (int untrusted = 0; untrusted <= 1; untrusted++) {
+        open_with_doubt(state, untrusted);
+        check_votes_of_two_disks();
+    }
+}
+
+static void a_refused_seat_does_not_hide_a_skip(void **state)
+{
+    for (int untrusted = 0; untrusted <= 1; untrusted++) {
+        struct mk_logged old;
+
+        open_with_doubt(state, untrusted);
+        old = seat(0, 10, 98);
+        assert_true(append(old) && append(seat(0, 98, 99)) && vote_from_disk(99, 0));
+        assert_false(append(old));
+        assert_false(append(seat(1, 99, 97)));
+        assert_false(append(seat(0, 99, 0)));
+        assert_false(append((struct mk_logged){mk_logged_Seat, .u.seat = {bed.peers[0], 99, 97}}));
+        assert_true(vote(1, doubt(0)) && vote(2, doubt(0)));
+        assert_foreseen(true);
+    }
 }
 
 static void more_bad_runs_than_doubts_are_decided_in_rounds(void **state)
@@ -566,6 +643,8 @@ int main(void)
         TEST(a_false_hint_is_found_out),
         TEST(limits_rise_with_each_attempt_and_end_at_a_recorded_result),
         TEST(a_run_has_a_limit_if_its_skip_may_be_hidden),
+        TEST(only_the_vote_of_the_seated_disk_is_foreseen),
+        TEST(a_refused_seat_does_not_hide_a_skip),
         TEST(more_bad_runs_than_doubts_are_decided_in_rounds),
         TEST(a_halt_in_doubt_waits_for_the_decision),
         cmocka_unit_test_teardown(an_earlier_protocol_has_no_limits_and_halts, close_bed),

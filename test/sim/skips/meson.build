@@ -16,6 +16,8 @@ test('skips_later_term', swarm_skips, args: ['--seed', '571', '--liar'], env: on
 test('skips_second_snapshot', swarm_skips, args: ['--seed', '1590', '--liar'], env: on_raft, suite: 'sim')
 # A replay foresaw a skip by the vote of a disk that was then replaced.
 test('skips_unseated_vote', swarm_skips, args: ['--seed', '982'], env: on_raft, suite: 'sim')
+# The same on Simplex, where a statement replaces the disk.
+test('skips_restated_seat', swarm_skips, args: ['--seed', '3', '--switch'], env: on_raft, suite: 'sim')
 test('raft_skips_200', swarm_skips, protocol: 'tap', env: on_raft + ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: 'sim',
      timeout: 900)
 test('skips_planted', swarm_skips, args: ['--hunt'], protocol: 'tap', env: on_raft, suite: ['sim', 'nightly'], timeout: 1800)
