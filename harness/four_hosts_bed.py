@@ -41,8 +41,9 @@ class FourHosts(Hosts):
         return str(made['contact'])
 
     def compose(self, *words: object) -> str:
-        """`compose WORDS` for the four hosts. Returns what it printed."""
-        return must('compose', *words, *OPERATOR, '--quorum', 'two-thirds', '--hosts', *self.contacts)
+        """`compose WORDS` for the four hosts. Returns what it printed. Anybody may read, unless a word is --readers."""
+        public = () if words[0] == 'coalition' or '--readers' in words else ('--public',)
+        return must('compose', *words, *public, *OPERATOR, '--hosts', *self.contacts)
 
     def put_settings(self, host: str) -> None:
         Path(host).mkdir(mode=0o700, exist_ok=True)

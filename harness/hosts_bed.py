@@ -74,7 +74,9 @@ class Hosts:
         return '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}', '--http', self.port[host] + 1
 
     def found(self, hosts: list[str], *options: str, first: Sequence[str] = ()) -> None:
-        """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first."""
+        """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first.
+
+        Anybody may read the map, unless an option is --readers."""
         Path('author.toml').write_text(MAP, encoding='utf-8')
         must('key', 'new', 'operator.key')
         contacts = []
@@ -84,7 +86,8 @@ class Hosts:
             self.peer[host] = made['peer']
             contacts.append(made['contact'])
         self.program.update(zip(sorted(hosts, key=self.peer.__getitem__), first))
-        must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', *options, '--hosts', *contacts, '-o', FILE)
+        public = () if '--readers' in options else ('--public',)
+        must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', *options, *public, '--hosts', *contacts, '-o', FILE)
         for host in hosts:
             must('host', 'configure', FILE, '--found', *self.place(host))
             self.start(host)

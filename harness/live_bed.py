@@ -7,7 +7,7 @@ import tempfile
 import threading
 import traceback
 
-from program import FILE, PROGRAM, ROOT, Up, run, unharmed  # noqa: F401 (tests take them from here)
+from program import FILE, PROGRAM, ROOT, Up, atlas_on_raft, run, unharmed  # noqa: F401 (tests take them from here)
 from tap import PATIENCE, Unanswered, on_term, play, until
 
 MEMBERS = 3
@@ -49,6 +49,7 @@ name = "some.lattice"
 stable_id = "3fec36213c5196c06109ad480c9d6cc989aa2e45913c919d51b1e85ed7caf8c7"
 [atlas]
 instance = "default"
+trust = "all"
 acl = [{ require = "own-issuer" }, { require = "readers" }]
 [ticket_issuer]
 name = "gated.tickets"
@@ -162,7 +163,7 @@ def agree(up):
         raise AssertionError(f'{e}: {seen}') from None
 
 
-def play_on_up(cases, args=lambda up, folder: (up,), file=lambda folder: FILE):
+def play_on_up(cases, args=lambda up, folder: (up,), file=atlas_on_raft):
     """A whole test: `up` with file(folder), the cases with args(up, folder), the members' logs."""
     signal.signal(signal.SIGTERM, on_term)
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:

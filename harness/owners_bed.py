@@ -76,7 +76,7 @@ def refused(text: str, *words: object) -> None:
     assert status in (1, 2) and text in out + err, (words, status, out, err)
 
 
-def play_on_owners(cases: list[object], first: str, lines: str = '') -> int:
+def play_on_owners(cases: list[object], first: str, lines: str = 'trust = "all"\n') -> int:
     """Each case gets the Owners, and builds on the cases before it. Returns how many failed."""
     with tempfile.TemporaryDirectory(prefix='coalition-owners-') as folder:
         owners = Owners(folder, first, lines)

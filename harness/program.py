@@ -12,6 +12,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Callable, Collection, Iterable, Iterator
+from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from tap import PATIENCE, until
@@ -55,13 +56,22 @@ def run(*args: object, cwd: Where | None = None, timeout: float = 2 * PATIENCE, 
     return Ran(p.returncode, p.stdout.decode(), p.stderr.decode())
 
 
+def atlas_on_raft(folder: Where) -> str:
+    """A copy of FILE with trust = "all", below that folder. Raft costs less CPU time than Simplex."""
+    copy = Path(folder, 'example', os.path.basename(FILE))
+    copy.parent.mkdir(exist_ok=True)
+    copy.write_text(Path(FILE).read_text(encoding='utf-8').replace('[atlas]\n', '[atlas]\ntrust = "all"\n'), encoding='utf-8')
+    shutil.copy(Path(FILE).with_name('price-feed.toml'), copy.parent)
+    return str(copy)
+
+
 class Up:
-    """`coalition up`: the members it says it started, as they live now.
+    """`coalition up`: the members it says it started, as they live now. Without a file it runs atlas_on_raft().
 
     Inside a `with` block it is ready, which may take only a majority, and every member listens. After the
     block it has ended well."""
 
-    def __init__(self, folder: Where, file: Where = FILE, more: Iterable[Where] = (), name: str = 'state',
+    def __init__(self, folder: Where, file: Where | None = None, more: Iterable[Where] = (), name: str = 'state',
                  env: dict[str, str] | None = None) -> None:
         self.dir = os.path.join(folder, name)
         self.file = os.path.join(self.dir, 'local.toml')
@@ -73,7 +83,7 @@ class Up:
         self.stopped: set[str] = set()
         self.ready = False
         self.errors = open(os.path.join(folder, 'up.stderr'), 'w+', encoding='utf-8')
-        self.process = subprocess.Popen([PROGRAM, 'up', file, '--dir', self.dir, '--json', *more],
+        self.process = subprocess.Popen([PROGRAM, 'up', file or atlas_on_raft(folder), '--dir', self.dir, '--json', *more],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                         stderr=self.errors, text=True, env=env)
         self.reader = threading.Thread(target=self._read, daemon=True)

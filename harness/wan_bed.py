@@ -6,6 +6,7 @@
 """
 import json
 import subprocess
+import tomllib
 from collections.abc import Mapping
 from typing import Any
 
@@ -14,6 +15,7 @@ from wan import Ran, Wan
 
 PORT = 7700
 MAP = 'kind = "organism"\nname = "far"\nsurface = [{ kind = "map", name = "notes", layout = "str>str" }]\n'
+CHOICES = {'trust': 'all', 'public': 'write'}
 
 
 def component_status(wan: Wan, program: str, host: str, contact: str) -> dict[str, Any]:
@@ -24,10 +26,11 @@ def component_status(wan: Wan, program: str, host: str, contact: str) -> dict[st
 
 
 class Committee:
-    """address: what the file says of a host, if not its own. node: more lines for every node file."""
+    """address: what the file says of a host, if not its own. node: more lines for every node file.
+    choices: keys that the file gets unless `organism` has them. Release 0.7.0 reads none of them."""
 
     def __init__(self, wan: Wan, program: str, hosts: str, address: Mapping[str, str] | None = None, node: str = '',
-                 organism: str = MAP) -> None:
+                 organism: str = MAP, choices: Mapping[str, str] = CHOICES) -> None:
         self.wan, self.program, self.hosts = wan, program, hosts.split()
         self.file, self.key = wan.dir / 'far.toml', wan.dir / 'operator.key'
         self.process: dict[str, subprocess.Popen[str]] = {}
@@ -39,7 +42,8 @@ class Committee:
                                                       f'components = [{{ file = "../far.toml" }}]\n{node}')
         where = {host: f'{wan.ip[host]}:{PORT}' for host in self.hosts} | dict(address or {})
         roster = json.dumps([f'{self.peer[host]}@{where[host]}' for host in self.hosts])
-        self.file.write_text(f'schema_version = 1\noperator = "{self._new_key(self.key.name)}"\ncommittee = {roster}\n{organism}')
+        stated = ''.join(f'{key} = "{word}"\n' for key, word in choices.items() if key not in tomllib.loads(organism))
+        self.file.write_text(f'schema_version = 1\noperator = "{self._new_key(self.key.name)}"\ncommittee = {roster}\n{stated}{organism}')
 
     def _new_key(self, name: str) -> str:
         return subprocess.check_output([self.program, 'key', 'new', self.wan.dir / name], text=True).strip()

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from builds import built, must
-from live_bed import MEMBERS, PROGRAM, Load, Up, agree, ask, unharmed
+from live_bed import FILE, MEMBERS, PROGRAM, Load, Up, agree, ask, unharmed
 from program import use_program
 from tap import note, play, until
 from versions_bed import levels, protocols, put, restart
@@ -47,7 +47,7 @@ def upgrade(folder):
     """no write fails or is lost"""
     old = built()
     use_program(installed := shutil.copy2(old, folder))
-    up = Up(folder)
+    up = Up(folder, FILE)
     up.program = installed
     use_program(old)
     try:

@@ -22,7 +22,7 @@ class Upgrade:
     def __init__(self, wan, old):
         wan.behind('gateway', 'c')
         self.wan, self.old, self.numbers, self.written = wan, old, itertools.count(), []
-        self.committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'})
+        self.committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'}, choices={})
         self.committee.found(program=old)
         self.write()
 
