@@ -123,6 +123,14 @@ class Committee(Servers):
         return self.client('kill', int(signo), self.processes[self.leader()].pid)
 
 
+def on_raft(bench: Bench, text: str) -> Path:
+    """Writes the file of one organism or one module with trust = "all", as the raw committee has it."""
+    stated, modules = re.subn(r'(?m)^\[(almanac|chronicle)\]$', r'\g<0>\ntrust = "all"', text)
+    file = bench.dir / 'on-raft.toml'
+    file.write_text(stated if modules else 'trust = "all"\n' + text)
+    return file
+
+
 class Up(Servers):
     """`coalition up` with these arguments. `run` is its directory, and `ready` the event of that name.
     `program` starts an organism's own program instead."""

@@ -43,6 +43,11 @@ def on_terminal(typed: str, *words: str) -> str:
     return said
 
 
+def fix_writers(file: str | Path) -> None:
+    """Turns the clause `listed` of a composed file into `peers`, so that `rotate --admit` is a rotation. Only loopback allows it."""
+    Path(file).write_text(Path(file).read_text(encoding='utf-8').replace('require = "listed"', 'require = "peers"'), encoding='utf-8')
+
+
 def put(value: str) -> None:
     """Returns once a write is certified."""
     until(lambda: run('put', FILE, 'k', value, '--key', 'operator.key', '--timeout', 10).status == 0, f'the write of {value}')

@@ -8,7 +8,7 @@ import time
 from statistics import quantiles
 
 from harness import ROOT, Bench
-from servers import Servers, Up
+from servers import Servers, Up, on_raft
 
 CADENCE_MS = 10
 TICKS = 400
@@ -47,8 +47,7 @@ def side_by_side(b: Bench, up: Up) -> tuple[float, float]:
 
 
 def rows_almanac(b: Bench) -> None:
-    file = b.dir / 'almanac.toml'
-    file.write_text((ROOT / 'organisms/almanac/example.toml').read_text().replace('= 250', f'= {CADENCE_MS}'))
+    file = on_raft(b, (ROOT / 'organisms/almanac/example.toml').read_text().replace('= 250', f'= {CADENCE_MS}'))
     with Up(b, file) as up, Busy(b):
         pairs = [side_by_side(b, up) for _ in range(b.rounds)]
     b.row('Almanac at 10 ms, all cores busy: p99 lateness against a bare timer, ms', pairs, '< 2')

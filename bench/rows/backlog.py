@@ -58,7 +58,7 @@ class Door:
 def in_use(b: Bench, agents: int, finished: int) -> Iterator[Door]:
     """A door to a board whose agents stay linked, each holding a task."""
     file = b.dir / 'backlog.toml'
-    file.write_text('schema_version = 1\nkind = "organism"\nname = "board"\n[content]\ntype = "board"\n')
+    file.write_text('schema_version = 1\nkind = "organism"\nname = "board"\ntrust = "all"\n[content]\ntype = "board"\n')
     with Up(b, file) as up, subprocess.Popen(b.command('backlog_bench', up.run, agents, finished, READY),
                                              stdout=subprocess.PIPE) as crowd:
         try:

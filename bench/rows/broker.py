@@ -8,6 +8,8 @@ from servers import Up
 
 def rows_broker(b: Bench) -> None:
     made = json.loads(subprocess.check_output([b.coalition, 'broker', 'new', 'bench', '-o', b.dir / 'broker', '--json']))
+    for file in (b.dir / 'broker').glob('*.toml'):
+        file.write_text(file.read_text().replace('\ncommittee =', '\ntrust = "all"\ncommittee ='))
     with Up(b, made['file']):
         figures = json.loads(subprocess.check_output([b.coalition, 'broker', 'smoke', made['file'], '--model', made['model'],
                                                       '--requests', '125', '--no-timing', '--json']))

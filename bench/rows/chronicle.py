@@ -3,15 +3,16 @@ import os
 from pathlib import Path
 
 from harness import ROOT, Bench
-from servers import WARM_S, Committee, Up
+from servers import WARM_S, Committee, Up, on_raft
 
 OUTSTANDING = 256
 BATCH = 64
+EXAMPLE = ROOT / 'organisms/chronicle/example.toml'
 
 
 def rows_chronicle_appends(b: Bench) -> None:
     """Each entry is signed once and verified by every member, which raw commits are not."""
-    with Committee(b) as raw, Up(b, ROOT / 'organisms/chronicle/example.toml') as up:
+    with Committee(b) as raw, Up(b, on_raft(b, EXAMPLE.read_text())) as up:
         load = (up.run / 'local.toml', 'load', OUTSTANDING, WARM_S, b.seconds, 128)
         rounds = b.alternate(lambda: b.run('chronicle_append_bench', *load), lambda: raw.load(OUTSTANDING))
     b.compare('Chronicle appends, certified, against raw commits (1/s)', rounds, 'rate', '')
@@ -23,7 +24,7 @@ def rows_chronicle_appends(b: Bench) -> None:
 
 def rows_chronicle_batches(b: Bench) -> None:
     """As many entries are outstanding as raw commits, and each has a seq and a proof of its own."""
-    with Committee(b) as raw, Up(b, ROOT / 'organisms/chronicle/example.toml') as up:
+    with Committee(b) as raw, Up(b, on_raft(b, EXAMPLE.read_text())) as up:
         load = (up.run / 'local.toml', 'load', OUTSTANDING, WARM_S, b.seconds, 128)
         rounds = b.alternate(lambda: b.run('chronicle_append_bench', *load, CHRONICLE_BATCH=str(BATCH)),
                              lambda: raw.load(OUTSTANDING))

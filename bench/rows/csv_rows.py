@@ -8,7 +8,7 @@ from pathlib import Path
 from harness import Bench
 from servers import Up
 
-ORGANISM = 'schema_version = 1\nkind = "organism"\nname = "kv"\nacl = []\n[content]\ntype = "kv"\n'
+ORGANISM = 'schema_version = 1\nkind = "organism"\nname = "kv"\nacl = []\ntrust = "all"\n[content]\ntype = "kv"\n'
 
 
 def cpu_s(up: Up) -> float:

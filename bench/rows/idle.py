@@ -74,10 +74,10 @@ def rows_rest_organism(b: Bench) -> None:
     project, seconds = b.dir / 'pledges', b.rest if b.quick else 40
     program = 'env', f'PYTHONPATH={ROOT / "python"}', sys.executable, str(project / 'pledges.py')
     example = (project / 'example.toml').read_text()
-    for trust, text in {'majority': example, 'default': re.sub(r'(?m)^trust .*', '', example)}.items():
+    for trust, text in {'majority': example, 'all': re.sub(r'(?m)^trust .*', 'trust = "all"', example)}.items():
         file = project / f'{trust}.toml'
         file.write_text(text)
-        name = f'idle template, {trust} trust'
+        name = f'idle template, trust = "{trust}"'
         with Up(b, file, program=program) as up:
             written, sent = mb_a_day(up, seconds)
             b.limit(f'{name}: disk writes of a host (MB a day)', [written], 10)

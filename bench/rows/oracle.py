@@ -32,7 +32,7 @@ class Members(Servers):
         addresses = [f'127.0.0.1:{BASE_PORT + 100 + i}' for i in range(MEMBERS)]
         committee = json.dumps([f'{peer}@{address}' for peer, address in zip(peers, addresses)])
         self.file = oracle_file(self.dir, [[f'{{file = "{venue}"}}' for venue in VENUES]],
-                                f'operator = "{peers[0]}"\ncommittee = {committee}')
+                                f'operator = "{peers[0]}"\ncommittee = {committee}\ntrust = "all"')
         for i, address in enumerate(addresses):
             (self.dir / f'{i}.toml').write_text(f'key = "{i}.key"\ndir = "data{i}"\nlisten = "{address}"\n'
                                                 'components = [{file = "oracle.toml", source = "-"}]\n')

@@ -15,7 +15,7 @@ from harness import ROOT, Bench, Figures, Skip
 from servers import WARM_S, Up
 
 OUTSTANDING = 64
-HEAD = 'schema_version = 1\nkind = "organism"\nname = "kv"\nacl = []\n'
+HEAD = 'schema_version = 1\nkind = "organism"\nname = "kv"\nacl = []\ntrust = "all"\n'
 FILES = {'map': HEAD + '[[surface]]\nkind = "map"\nname = "kv"\nlayout = "bytes>bytes"\n',
          'organism': HEAD + '[content]\ntype = "kv"\n'}
 IN_PYTHON = 'env', f'PYTHONPATH={ROOT / "python"}', sys.executable, str(ROOT / 'bench/kv_organism.py')

@@ -2,7 +2,7 @@
 import subprocess
 
 from harness import ROOT, Bench
-from servers import Committee, Up
+from servers import Committee, Up, on_raft
 
 SIGNERS = 3  # of the arithmetic
 BATCH = 8  # presignatures
@@ -30,7 +30,7 @@ def rows_signer(b: Bench) -> None:
     us = b.run('threshold_bench')
     # One of the example's two signers: the other's two points, and verifying the signature.
     arithmetic = us['ed25519_decode'] + us['ed25519_multiply'] + us['ed25519_combine'] - us['ed25519_partial']
-    with Committee(b) as raw, Up(b, ROOT / 'organisms/signer/example.toml') as up:
+    with Committee(b) as raw, Up(b, on_raft(b, (ROOT / 'organisms/signer/example.toml').read_text())) as up:
         file = up.run / 'signer.example.toml'
         subprocess.run([b.coalition, 'signer', 'create', file], check=True, capture_output=True)
         single = b.alternate(lambda: b.run('signer_bench', file, 1, b.seconds), lambda: raw.load(1))

@@ -16,7 +16,7 @@ TASKS = ('[[surface]]\nkind = "map"\nname = "tasks"\nlayout = "id>Task{seq:u64,a
 
 def organism(b: Bench, name: str, tables: str) -> Path:
     file = b.dir / f'{name}.toml'
-    file.write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{tables}\n')
+    file.write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\ntrust = "all"\n{tables}\n')
     return file
 
 

@@ -9,6 +9,7 @@ from servers import WARM_S, Up
 MAP = '''schema_version = 1
 kind = "organism"
 name = "bench"
+trust = "all"
 surface = [{ kind = "map", name = "kv", layout = "bytes>bytes" }]
 '''
 

@@ -19,7 +19,7 @@ import sys
 import tempfile
 
 import program
-from frame import ROOT, run
+from frame import ROOT, run, write
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HEADER = os.path.abspath(sys.argv[2])
@@ -131,6 +131,24 @@ def good_files():
     same(os.path.join(HERE, 'good', 'feed.toml'), 'organism')
     same(os.path.join(HERE, 'good', 'composite.toml'), 'organism')
     same(os.path.join(HERE, 'good', 'rich.toml'))
+
+
+def choices():
+    """The keys that state a weaker setting enter no id or digest, of an organism, a module or an issuer."""
+    committee = 'committee = %s\n' % json.dumps([f'{n:02}{"05" * 31}@a.example:{n}' for n in range(1, 6)])
+    majority = 'trust = "majority"\n'
+    files = (('organism', 'schema_version = 1\nkind = "organism"\nname = "o"\nsurface = [{ kind = "set", name = "s", layout = "str" }]\n'),
+             ('freeze', HEAD + '[atlas]\ninstance = "a"\n'), ('freeze', HEAD + '[ticket_issuer]\nname = "t"\n'))
+    with tempfile.TemporaryDirectory() as d:
+        def ids(command, text):
+            status, out, lines = run(command, write(d, 'choices.toml', text), '--json')
+            assert status == 0, (text, lines)
+            return without_warnings(out)
+
+        for command, head in files:
+            for before, line in (('', 'trust = "all"'), (majority, 'quorum = "majority"'), ('', 'public = "read"'), ('', 'public = "write"')):
+                text = head + committee + before
+                assert ids(command, text + line) == ids(command, text), (text, line)
 
 
 def serialised():
@@ -428,7 +446,7 @@ def diff_command():
             assert 'member-content-changed' in [r['kind'] for r in got['rotations']]
 
 
-CASES = [bad_corpus, made_files, bad_downloads, cut_files, good_files, serialised, compiled_header, explained,
+CASES = [bad_corpus, made_files, bad_downloads, cut_files, good_files, choices, serialised, compiled_header, explained,
          random_files, verify_command, diff_command]
 
 

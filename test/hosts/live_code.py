@@ -29,6 +29,7 @@ WAIT = '--timeout', PATIENCE
 START = 'host', 'start', 'harbour.json', '--dir', 'node', '--no-systemd'
 RESTART = 'host', 'start', 'node', '--no-systemd'
 HOSTS = '--hosts', 'east.host', 'north.host', 'south.host', 'west.host'
+POLL = '--key', 'south.key', '--public', '--quorum', 'majority', *HOSTS  # a fifth host will fetch the module, and join
 OLD_ENGINE = 'WARNING: your node uses Wasmtime 48'  # the pinned one lacks security fixes
 hashes = {}
 
@@ -115,8 +116,10 @@ def no_consent(_):
         owner.send(f'{owner.name}.host', *(other for other in founders if other is not owner))
         owner.does('key', 'new', f'{owner.name}.key')
     author(south, 'poll', fuel=50_000_000)
-    south.does('compose', 'organism', 'poll', 'poll.wasm', '--key', 'south.key', *HOSTS, '-o', 'poll.toml')
-    assert tomllib.loads((south.folder / 'poll.toml').read_text())['trust'] == 'majority'
+    south.does('compose', 'organism', 'poll', 'poll.wasm', *POLL, '-o', 'poll.toml')
+    file = south.folder / 'poll.toml'
+    file.write_text(file.read_text().replace('require = "listed"', 'require = "peers"'))  # so that `rotate --admit` is a rotation
+    assert tomllib.loads(file.read_text())['trust'] == 'majority'
     south.send('poll.toml', north)
     north.does('compose', 'coalition', 'harbour', 'poll.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS, '-o', 'harbour.json')
     north.send('harbour.json', south, east, west, late)
@@ -253,7 +256,7 @@ def upgraded(_):
 def kept(_):
     """a rotation that keeps the data keeps the module in force, and cannot name another"""
     old = (south.folder / 'poll.toml').read_text()
-    south.does('compose', 'organism', 'poll', 'next.wasm', '--key', 'south.key', *HOSTS, '-o', 'swapped.toml')
+    south.does('compose', 'organism', 'poll', 'next.wasm', *POLL, '-o', 'swapped.toml')
     said = south.run('rotate', 'poll.toml', 'swapped.toml', '--keep-state', '--dry-run', '--key', 'south.key', '-o', 'swap')[1]
     assert 'cannot be kept' in said and 'coalition upgrade' in said and old == (south.folder / 'poll.toml').read_text(), said
     rotating = south.start('rotate', 'node', '--component', 'poll', '--admit', east.does('key', 'show', 'east.key').strip(),
@@ -270,7 +273,7 @@ def kept(_):
 def added(_):
     """owners see the module that a rotation adds, and a release that was copied by hand waits for consent"""
     author(north, 'tides', step=3, memory_mib=16)
-    north.does('compose', 'organism', 'tides', 'tides.wasm', '--key', 'north.key', *HOSTS, '-o', 'tides.toml')
+    north.does('compose', 'organism', 'tides', 'tides.wasm', '--key', 'north.key', '--public', *HOSTS, '-o', 'tides.toml')
     north.does('compose', 'coalition', 'harbour', 'poll.toml', 'tides.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS,
                '-o', 'next.toml')
     rotating = north.start('rotate', 'node', 'next.toml', '--propose', '--window', 0, '--key', 'north.key', '-o', 'june', *WAIT)
@@ -302,7 +305,7 @@ def private(_):
     for name in 'poll', 'other':
         text = alone.does('compose', 'organism', 'notes', f'{name}.wasm', '--key', 'own.key', '--hosts', 'alone.host',
                           stderr=subprocess.DEVNULL)
-        (alone.folder / f'{name}.toml').write_text(text.replace('acl = [', 'acl = [{ require = "readers" }, ', 1))
+        (alone.folder / f'{name}.toml').write_text(text)
         hashes[name] = tomllib.loads(text)['content']['code']
     shutil.copy(alone.folder / 'poll.toml', alone.folder / 'notes.toml')
     alone.does('host', 'configure', 'notes.toml', '--dir', 'node', '--found', '--http', free_port(), '--accept-code', hashes['poll'])

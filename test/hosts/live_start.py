@@ -159,7 +159,7 @@ def closed(_):
     until(lambda: south.run(*ADD, '--key', 'south.key').returncode == 0, "South's write")
     for key in (), ('--key', 'north.key'):
         ran = north.run(*ADD, *key)
-        assert ran.returncode == 1 and 'not listed' in ran.stderr, ran
+        assert ran.returncode == 1 and 'not among the writers' in ran.stderr, ran
     south.does('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example', *WAIT)
     assert 'south.example' in north.does('atlas', 'list', 'site', *WAIT)
     atlas = tomllib.loads(json.loads((north.folder / 'harbour.json').read_text())['files'][0]['text'])['atlas']
@@ -359,7 +359,7 @@ def no_supervisor(_):
         with unsupervised(bare, 'node/other.toml', '--log', 'json', '--http', port, '--origin', 'https://app.example',
                           saying=f'HTTP on port {port}') as log:
             assert [admits(bare, f'https://{name}.example') for name in ('app', 'other')] == [True, False]
-            assert 'value' in bare.does('get', 'notes.toml', 'key', *WAIT)
+            assert 'value' in bare.does('get', 'notes.toml', 'key', '--key', 'own.key', *WAIT)
             assert 'listening' in [json.loads(line)['event'] for line in log.read_text().splitlines()]
         assert (bare.node / 'other.toml').read_text() == before
         assert 'need --unsupervised' in bare.does('host', 'start', 'node', '--set-aside', status=2)

@@ -98,6 +98,39 @@ def mistakes(folder):
     refused(2, '--component', 'committee', 'superchain.toml', '--recover', cwd=folder)
 
 
+def omissions(folder):
+    """--found refuses a file that leaves its trust or its access to an omission, and takes one that states it"""
+    def configure(name, address, hosts, lines):
+        home = Path(folder, name)
+        home.mkdir(0o700)
+        ours = contact(home, address)
+        committee = [ours, *(f'{n:02}{"05" * 31}@{address}:{n}' for n in range(1, hosts))]
+        write(home, 'notes.toml', f'schema_version = 1\nkind = "organism"\nname = "notes"\ncommittee = {committee}\n{lines}\n'
+                                  'surface = [{ kind = "map", name = "notes", layout = "str>str" }]\n')
+        ran = program.run('host', 'configure', 'notes.toml', '--found', *HERE, cwd=home)
+        assert (home / 'node.toml').exists() == (ran.status == 0), ran
+        return ran
+
+    def acl(clause, *more):
+        return f'acl = [{{ require = "{clause}", peers = ["{MEMBER[:64]}"] }}, {", ".join(more)}]\n'
+
+    majority, readers = 'trust = "majority"\n', '{ require = "readers" }'
+    for n, (address, hosts, omits, why, states) in enumerate((
+            ('127.0.0.1', 3, '', 'could forge data', 'trust = "all"'),
+            ('127.0.0.1', 3, '', 'could forge data', majority),
+            ('127.0.0.1', 5, majority, 'could show two histories', majority + 'quorum = "majority"'),
+            ('127.0.0.1', 7, majority, 'could show two histories', majority + 'quorum = "two-thirds"'),
+            ('a.example', 1, '', 'anybody could read and write', 'public = "write"'),
+            ('a.example', 1, 'public = "read"', 'anybody could read and write', acl('listed', readers)),
+            ('a.example', 1, acl('listed'), 'anybody could read;', acl('listed') + 'public = "read"'),
+            ('a.example', 1, acl('peers', readers), 'each host could write', acl('listed', readers)))):
+        ran = configure(f'omits-{n}', address, hosts, omits)
+        assert ran.status == 2 and why in ran.err, (n, ran)
+        assert (ran := configure(f'states-{n}', address, hosts, states)).status == 0, (n, ran)
+    assert configure('local', '127.0.0.1', 2, '').status == 0
+    assert tomllib.loads(Path(folder, 'local/node.toml').read_text())['listen'] == '127.0.0.1:7700'
+
+
 def links(folder):
     """page prints a link to where the node listens"""
     examples(folder, contact(folder, 'a.example'))
@@ -114,4 +147,4 @@ def links(folder):
     refused(2, 'no node file', 'page', 'none', cwd=folder)
 
 
-main(init, configure, relative, unhosted, mistakes, links)
+main(init, configure, relative, unhosted, mistakes, omissions, links)

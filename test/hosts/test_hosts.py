@@ -68,7 +68,7 @@ def founding(hosts):
     south.run('''printf 'schema_version = 1\\nkind = "organism"\\nname = "berths"\\n' >map.toml
                  echo 'surface = [{ kind = "map", name = "ships", layout = "u16>str" }]' >>map.toml
                  coalition key new south.key
-                 coalition compose organism berths map.toml --key south.key --hosts *.host -o berths.toml''')
+                 coalition compose organism berths map.toml --key south.key --public --hosts *.host -o berths.toml''')
     send(hosts, 'south', 'berths.toml')
     north.run('''coalition key new north.key
                  coalition compose coalition harbour berths.toml --module atlas --key north.key --hosts *.host -o harbour.toml''')
@@ -86,7 +86,7 @@ def refusals(hosts):
     north = hosts['a.example']
     assert 'refused (' not in north.run('coalition get berths.toml 7; coalition status berths.toml')
     north.run('coalition put berths.toml 7 Gull', status=1)
-    north.run('coalition status berths.toml', 'refused (1): clause 0 PeerList')
+    north.run('coalition status berths.toml', 'refused (1): clause 0 Listed')
 
 
 def confined(hosts):
@@ -176,8 +176,8 @@ def own_program(hosts):
 def admitting(hosts):
     """the services carry out a proposed rotation, and keep the data"""
     south = hosts['b.example']
-    south.run('coalition key new writer.key >writer.id')
-    rotate = 'coalition rotate site --component berths --admit $(cat writer.id) --key south.key -o july'
+    south.run('coalition key new writer.key')
+    rotate = 'coalition rotate site --component berths --admit all --key south.key -o july'
     agree(hosts, south.run(rotate + ' --timeout 1', 'nothing has changed yet', status=3))
     south.run(rotate, 'the rotation is complete')
     south.run('coalition put site --map ships 9 Skua --key writer.key; coalition get site --map ships 7', 'Albatross')
@@ -218,7 +218,7 @@ def other_prefix(hosts):
     host.run(steps.splitlines()[-1] + '; systemctl start coalition', 'the user coalition does not exist', status=1)
     host.run(steps)
     host.run('''PATH=$PREFIX/bin:$PATH
-                sed "1a committee = ['$(coalition host init bare.example)']" $PREFIX/share/coalition/examples/map.toml >/etc/map.toml
+                sed -e "1a committee = ['$(coalition host init bare.example)']" -e '1a public = "write"' $PREFIX/share/coalition/examples/map.toml >/etc/map.toml
                 coalition host configure /etc/map.toml --found
                 systemctl enable --now coalition
                 coalition committee /etc/map.toml --wait

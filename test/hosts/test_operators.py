@@ -269,8 +269,8 @@ def newcomer(hosts):
     user = client(hosts, 'later.example', owners['south'].home / 'site', hosts.client.home / 'writer.key')
     Integrator(user, 'writer.key', 'third').stop()
     acknowledged = [name for integrator in integrators for name in integrator.said('acknowledged')]
-    user.eventually(f'coalition get site {acknowledged[-1]} --map totals', '1')
-    totals = dict(line.split() for line in user.run('coalition get site --map totals').splitlines())
+    user.eventually(f'coalition get site {acknowledged[-1]} --map totals --key writer.key', '1')
+    totals = dict(line.split() for line in user.run('coalition get site --map totals --key writer.key').splitlines())
     assert totals.pop('ann') == '60' and set(totals.values()) == {'1'}, totals
     assert set(acknowledged) <= totals.keys(), set(acknowledged) - totals.keys()
     user.run('coalition atlas list site', 'https://south.example\nhttps://west.example')

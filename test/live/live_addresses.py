@@ -14,6 +14,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from program import PROGRAM, run
 from tap import PATIENCE, free_ports, play, until
 
@@ -81,8 +82,9 @@ def founded() -> None:
     Path('map.toml').write_text('schema_version = 1\nkind = "organism"\nname = "notes"\n'
                                 'surface = [{ kind = "map", name = "notes", layout = "str>str" }]\n')
     must('key', 'new', 'operator.key')
-    must('compose', 'organism', 'notes', 'map.toml', '--key', 'operator.key', '-o', 'notes.toml',
+    must('compose', 'organism', 'notes', 'map.toml', '--key', 'operator.key', '--public', '-o', 'notes.toml',
          '--hosts', *(f'{host}.host' for host in HOSTS))
+    fix_writers('notes.toml')
     for host in HOSTS:
         must('host', 'configure', 'notes.toml', '--found', *place(host))
         start(host)

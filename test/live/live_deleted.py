@@ -20,13 +20,11 @@ NAMES = {'raft': 'abc', 'simplex': 'abcd', 'alone': 'c'}[MODE]
 
 def founded(hosts):
     """the committee runs"""
-    Path('author.toml').write_text(MAP, encoding='utf-8')
+    Path('author.toml').write_text(MAP + ('' if MODE == 'simplex' else 'trust = "all"\n'), encoding='utf-8')
     must('key', 'new', 'operator.key')
     hosts.port.update({host: free_ports(2) for host in NAMES})
     contacts = [ask('host', 'init', f'127.0.0.1:{hosts.port[host]}', '--name', host, '--dir', host)['contact'] for host in NAMES]
-    must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', '--hosts', *contacts, '-o', FILE)
-    if MODE != 'simplex':
-        Path(FILE).write_text(re.sub(r'(?m)^trust *=.*\n', '', Path(FILE).read_text(encoding='utf-8')), encoding='utf-8')
+    must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', '--public', '--hosts', *contacts, '-o', FILE)
     for host in NAMES:
         must('host', 'configure', FILE, '--found', *hosts.place(host))
     hosts.start(*NAMES)

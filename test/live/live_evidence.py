@@ -104,7 +104,7 @@ class Bed:
         committee = ', '.join(f'"{n.contact}"' for n in nodes)
         with open(self.path(path), 'w', encoding='utf-8') as f:
             f.write(f'schema_version = 1\nkind = "organism"\nname = "{name}"\n'
-                    f'operator = "{operator}"\ncommittee = [{committee}]\nacl = []\n\n'
+                    f'operator = "{operator}"\ncommittee = [{committee}]\ntrust = "all"\nacl = []\n\n'
                     f'[content]\n{content}')
 
     def deploy(self, name):

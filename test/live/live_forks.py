@@ -112,7 +112,7 @@ def forked(organism, own_keys):
             assert ran.status == 0 and 'conflicts' not in c.status(host), ran
 
 
-def three_by_default():
+def three_trusting_all():
     """three members: a restored one is convicted, offline and by status, until that is set aside"""
     forked(MAP, own_keys=False)
 
@@ -200,7 +200,7 @@ def slow_clock():
 
 
 def main():
-    cases = [slow_clock, restored, twice, three_by_default, three_with_trust]
+    cases = [slow_clock, restored, twice, three_trusting_all, three_with_trust]
     try:
         with network('a'):
             pass

@@ -63,7 +63,7 @@ def grows(o):
     o.put('k', 'newer')
     for host in 'bc':
         assert (ran := run('committee', o.file, '--add', o.peer[host], *o.operator, *WAIT)).status == 0, ran
-        o.healthy()
+        assert o.healthy()['trust']['rule'] == 'all'  # as its file states
     o.put('k', 'true')
     o.store = become(o, 'informed')
     with ThreadPoolExecutor() as pool:

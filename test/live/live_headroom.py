@@ -141,7 +141,8 @@ def service(folder):
     """a board refuses new tasks, and lets one be finished"""
     key = folder / 'agent.key'
     done('key', 'new', key)
-    with small_disk(folder) as small, Up(small, pathlib.Path(ROOT, 'organisms/board/example.toml')) as up:
+    (folder / 'board.toml').write_text('trust = "all"\n' + pathlib.Path(ROOT, 'organisms/board/example.toml').read_text())
+    with small_disk(folder) as small, Up(small, folder / 'board.toml') as up:
         def post():
             return run('board', 'post', up.file, '--body', 'Work', '--key', key)
         assert post().status == 0
@@ -154,7 +155,7 @@ def service(folder):
 def author(folder):
     """an author's commands are refused if they add to its maps"""
     (folder / 'notes.py').write_text(NOTES)
-    (folder / 'notes.toml').write_text('schema_version = 1\nkind = "organism"\nname = "notes"\n[content]\ntype = "notes"\n')
+    (folder / 'notes.toml').write_text('schema_version = 1\nkind = "organism"\nname = "notes"\ntrust = "all"\n[content]\ntype = "notes"\n')
     with small_disk(folder) as small, Up(small, folder / 'notes.toml', ['--program', folder / 'notes.py']) as up:
         keys = map(str, itertools.count())
 

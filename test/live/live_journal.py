@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from hosts_bed import Hosts, ask, must, on_terminal, play_on_hosts
+from hosts_bed import Hosts, ask, fix_writers, must, on_terminal, play_on_hosts
 from program import PROGRAM, Up, run
 from tap import PATIENCE, free_port, free_ports, until
 from wire_bed import tmpfs
@@ -86,8 +86,9 @@ def recorded(hosts: Hosts) -> None:
     Path('author.toml').write_text(SURFACES, encoding='utf-8')
     for key in 'operator', 'auditor', 'stranger', 'store':
         must('key', 'new', f'{key}.key')
-    must('compose', 'organism', 'notes', 'author.toml', *OPERATOR, '--quorum', 'two-thirds',
+    must('compose', 'organism', 'notes', 'author.toml', *OPERATOR, '--public', '--quorum', 'two-thirds',
          '--hosts', *(initialise(hosts, host) for host in HOSTS), '-o', 'notes.toml')
+    fix_writers('notes.toml')
     for host in HOSTS:
         must('host', 'configure', 'notes.toml', '--found', *hosts.place(host), *([] if host == 'south' else ['--journal']))
     east = Path('east/node.toml')

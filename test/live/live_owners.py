@@ -10,7 +10,7 @@ import sys
 sys.dont_write_bytecode = True
 from live_bed import Up, answered, ask, checked, nodes, run
 from owners_bed import WAIT, Owners, play_on_owners, refused
-from tap import until
+from tap import PATIENCE, until
 
 TRUST = 'trust = "majority"\n'
 
@@ -20,7 +20,7 @@ def keys(o):
     trusting = o.write('trusting.toml', TRUST)
     assert ask('organism', trusting) == ask('organism', o.file)
     for lines, committee, text in [(TRUST, 'ab', 'at least 3'), ('quorum = "two-thirds"', 'abc', 'needs trust'),
-                                   ('trust_since = 2', 'abc', 'needs trust'), ('trust = "all"', 'abc', 'must be "majority"'),
+                                   ('trust_since = 2', 'abc', 'needs trust'), ('trust = "most"', 'abc', 'must be "majority" or "all"'),
                                    (TRUST + 'quorum = "half"', 'abc', 'must be "two-thirds"'),
                                    (TRUST + 'trust_since = 0', 'abc', 'trust_since')]:
         refused(text, 'organism', o.write('wrong.toml', lines, committee))
@@ -75,6 +75,35 @@ def two_thirds(o):
         checked('replay', five.folder / 'a', '--with', five.folder / 'b')
     finally:
         five.end()
+
+
+def omitted(o):
+    """no node founds a committee whose trust or quorum rests on an omission"""
+    (o.folder / 'omitted').mkdir()
+    for first, lines, advice in ('abc', '', 'state trust = "majority"'), ('abcde', TRUST, 'state quorum = "two-thirds"'):
+        (o.folder / 'omitted' / first).mkdir()
+        new = Owners(o.folder / 'omitted' / first, first, lines)
+        try:
+            new.start('a', '--found')
+            assert new.running['a'].wait(PATIENCE) == 2 and advice in (new.folder / 'a.log').read_text()
+        finally:
+            new.end()
+
+
+def third_member(o):
+    """`committee --add` takes majority trust with the third member, unasked"""
+    (o.folder / 'two').mkdir()
+    two = Owners(o.folder / 'two', 'ab', '')
+    try:
+        two.start('ab', '--found')
+        two.put('before', 'kept')
+        assert two.healthy()['trust']['rule'] == 'all'
+        two.start('c')
+        checked('committee', two.file, '--add', two.peer['c'], '--wait', *two.operator, *WAIT)
+        assert two.healthy()['trust'].items() >= {'rule': 'majority', 'members': 3, 'to_forge': 2}.items()
+        two.shows('before', 'kept')
+    finally:
+        two.end()
 
 
 def taken(o):
@@ -144,4 +173,4 @@ def retired(o):
     assert 'is retired' in checked(*o.signed('bce', 'retire', o.file, 'notes', '--reason', 'retired', *WAIT))
 
 
-sys.exit(1 if play_on_owners([keys, anchors, up, two_thirds, taken, not_the_operator, recovered, retired], 'abc') else 0)
+sys.exit(1 if play_on_owners([keys, anchors, up, two_thirds, omitted, third_member, taken, not_the_operator, recovered, retired], 'abc') else 0)

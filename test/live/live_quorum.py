@@ -11,12 +11,13 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from hosts_bed import FILE, ask, must, on_terminal, play_on_hosts, put
+from hosts_bed import FILE, ask, must, play_on_hosts, put
 from program import run
 from tap import PATIENCE, until
 
 PREVIOUS = os.path.abspath(sys.argv[2])
 RAISE = 'committee', FILE, '--trust', '--quorum', 'two-thirds'
+MAJORITY = 'quorum = "majority"'
 FIVE = ['north', 'south', 'east', 'west', 'fifth']
 
 
@@ -28,18 +29,46 @@ def keys(*hosts):
     return (f'--key={host}/node.key' for host in hosts)
 
 
+def liars(host):
+    return [f for f in ask('doctor', host)['findings'] if f['check'] == 'liars']
+
+
+def state_quorum(line):
+    """In the place of the line that `compose --quorum majority` wrote. Returns the former text."""
+    text = Path(FILE).read_text(encoding='utf-8')
+    assert MAJORITY in text, text
+    Path(FILE).write_text(text.replace(MAJORITY, line), encoding='utf-8')
+    return text
+
+
+def found_without_quorum(h, folder):
+    """Four hosts of which a majority signs, and whose file does not say so, as release 0.7.0 composed it."""
+    h.kill(*h.nodes)
+    os.mkdir(folder)
+    os.chdir(folder)
+    h.found(FIVE[:4], '--quorum', 'majority')
+    state_quorum('')
+    must('handshake', FILE, '-o', 'site')
+    assert h.own('north')['trust']['rule'] == 'majority'
+
+
 def fifth(h):
-    """a fifth host lets one fork, and every command on the way says so"""
+    """with quorum = "majority" a fifth host lets one fork, and every command on the way says so; `doctor` fails without that key"""
     h.program['west'] = PREVIOUS
-    h.found(FIVE[:4])
+    h.found(FIVE[:4], '--quorum', 'majority', '--admit', 'all')  # that release keeps no list of writers
     said = h.join('fifth')
     assert '1 of the 5 members can fork' in said, said
     for host in FIVE[:3]:
         told = must('host', 'agree', host, said.split()[-1], '--timeout', PATIENCE)
-        assert '1 of the 5 members can fork' in told and f'host quorum {host} two-thirds' in told, told
+        assert '1 of the 5 members can fork' in told and 'two thirds' not in told, told
     until(lambda: trust(h, 'fifth') == (5, 3, 1), 'the fifth to be a member')
     must('committee', FILE, '--wait')
-    assert 'host quorum NODE two-thirds' in must('doctor', 'north')
+    must('doctor', 'north')
+    assert [f['verdict'] for f in liars('north')] == ['ok']
+    text = state_quorum('')
+    assert (done := run('doctor', 'north')).status == 1 and 'host quorum NODE two-thirds' in ' '.join(done.out.split()), done
+    assert [f['verdict'] for f in liars('north')] == ['problem']
+    Path(FILE).write_text(text, encoding='utf-8')
     h.kill('east', 'fifth')  # so that this proof has three signatures
     put('before')
     must('get', FILE, 'k', '--proof', 'before.proof')
@@ -107,42 +136,37 @@ def late(h):
     must('committee', FILE, '--wait')
     assert trust(h, 'fifth') == (5, 4, 3)
     h.kill('north')
-    text = Path(FILE).read_text(encoding='utf-8')
-    Path(FILE).write_text(text.replace('trust = "majority"', 'trust = "majority"\nquorum = "two-thirds"'), encoding='utf-8')
+    text = state_quorum('quorum = "two-thirds"')
     assert 'remove `quorum` from the file' in run('node', 'north').err
     Path(FILE).write_text(text, encoding='utf-8')
 
 
-def offered(h):
-    """on a terminal, the owners who agree to a fifth host raise the quorum by pressing Enter"""
-    h.kill(*h.nodes)
-    os.mkdir('again')
-    os.chdir('again')
-    h.found(FIVE[:4])
-    proposal = h.join('fifth').split()[-1]
+def unasked(h):
+    """without that key, the owners who agree to a fifth host also raise the quorum"""
+    found_without_quorum(h, 'again')
+    said = h.join('fifth')
+    assert 'can fork' not in said, said
     for host in FIVE[:3]:
-        assert '[Y/n]' in on_terminal('\n', 'host', 'agree', host, proposal, '--timeout', str(PATIENCE))
+        told = must('host', 'agree', host, said.split()[-1], '--timeout', PATIENCE)
+        assert 'two thirds of the hosts must sign' in told and 'can fork' not in told, told
     until(lambda: trust(h, 'fifth') == (5, 4, 3), 'five members, of which four sign')
     put('five')
 
 
-def offered_with_keys(h):
-    """`committee --add` offers it too, and makes both in one change"""
-    h.kill(*h.nodes)
-    os.mkdir('keys')
-    os.chdir('keys')
-    h.found(FIVE[:4])
+def unasked_with_keys(h):
+    """`committee --add` raises it too, and makes both in one change"""
+    found_without_quorum(h, 'keys')
     h.join('fifth')
-    assert '[Y/n]' in on_terminal('\n', 'committee', FILE, '--add', h.peer['fifth'], '--wait', *keys(*FIVE[:3]))
+    must('committee', FILE, '--add', h.peer['fifth'], '--wait', *keys(*FIVE[:3]))
     assert trust(h, 'fifth') == (5, 4, 3) and h.own('fifth')['epoch'] == 2
     put('five')
 
 
 def rotated(h):
     """a rotation keeps the data, and founds its committee with the raised quorum"""
-    writer = ask('key', 'new', 'writer.key')['peer']
+    must('key', 'new', 'writer.key')
     with ThreadPoolExecutor(1) as pool:
-        rotation = pool.submit(must, 'rotate', 'north', '--component', 'notes', '--admit', writer, '--key', 'operator.key', '-o', 'july')
+        rotation = pool.submit(must, 'rotate', 'north', '--component', 'notes', '--admit', 'all', '--key', 'operator.key', '-o', 'july')
         for host in FIVE:
             until(lambda host=host: rotation.done() or 'rotat' in str(ask('host', 'agree', host, '--list')['proposals']), 'the proposal')
             must('host', 'agree', host, '--yes')
@@ -153,4 +177,4 @@ def rotated(h):
     assert [c['trust']['rule'] for c in running] == ['two-thirds'], running
 
 
-sys.exit(1 if play_on_hosts([fifth, older, too_few, raised, enforced, late, offered, offered_with_keys, rotated]) else 0)
+sys.exit(1 if play_on_hosts([fifth, older, too_few, raised, enforced, late, unasked, unasked_with_keys, rotated]) else 0)

@@ -29,7 +29,11 @@ def warnings(o):
         status, _, err = answered('committee', o.file, *change, '--message', '--key', o.key('a'))
         assert status == 0, err
         return err
+    assert 'warning' not in said('--add', o.peer['e'])  # it raises the quorum
+    text = o.file.read_text()
+    o.file.write_text(text + 'quorum = "majority"\n')
     assert '1 of the 5 members can fork' in said('--add', o.peer['e'])
+    o.file.write_text(text)
     assert 'can spare 0 of its 2' in said('--remove', o.peer['c'], '--remove', o.peer['d'])
     until(lambda: 'warning' not in said('--add', o.peer['e'], '--remove', o.peer['c']), 'no warning')
 

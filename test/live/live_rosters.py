@@ -45,7 +45,7 @@ class Harbour:
             f.write(f'schema_version = 1\ninstance_name = "example.harbour"\n'
                     f'operator = "{self.peer["operator"]}"\npeers = {self.contacts(peers)}\n'
                     f'[[lattice]]\nname = "ethereum.mainnet"\nstable_id = "{MEMBER}"\n'
-                    f'[atlas]\ninstance = "default"\nacl = []\ncommittee = {self.contacts(committee)}\n'
+                    f'[atlas]\ninstance = "default"\ntrust = "all"\nacl = []\ncommittee = {self.contacts(committee)}\n'
                     f'[ticket_issuer]\nname = "harbour.tickets"\nacl = []\n'
                     f'committee = ["{self.peer["operator"]}@{self.listen["a"]}"]\n')
         return self.path(name)

@@ -61,7 +61,7 @@ def together(command, hosts=OWNERS):
 def lone_claim(h):
     """one member's claim fails nothing"""
     h.program.update(east=FAULTY, west=FAULTY, fifth=FAULTY)
-    h.found([*OWNERS, 'west'], '--quorum', 'two-thirds')
+    h.found([*OWNERS, 'west'], '--admit', 'all')
     put('first')
     for claim in 'claims', 'refuses':
         misbehave('west', claim)

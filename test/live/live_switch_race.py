@@ -21,7 +21,7 @@ HOSTS = ['north', 'south', 'east']
 def added(h):
     """`committee --add --wait` outlasts the switch, which takes the epoch that it had signed"""
     h.program['east'] = PREVIOUS
-    h.found(HOSTS)
+    h.found(HOSTS, '--admit', 'all')  # that release keeps no list of writers
     h.join('west')
     h.kill('west')
     with subprocess.Popen([PROGRAM, 'committee', FILE, '--add', h.peer['west'], '--wait', '--timeout', str(PATIENCE),

@@ -78,7 +78,7 @@ class Scene:
                    f'{{ require = "peer-tdx", mr_td = "{self.mr_td}" }}, {{ require = "readers" }}]')
         assert text.count('acl       = []') == 1
         with open(self.file, 'w', encoding='utf-8') as f:
-            f.write(text.replace('acl       = []', f'acl       = {clauses}'))
+            f.write(text.replace('acl       = []', f'trust = "all"\nacl = {clauses}'))
 
     def lay_out(self):
         """`up` founds it, publishes a card for each entry, and is stopped."""

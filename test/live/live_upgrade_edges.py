@@ -17,6 +17,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 import wasm_bed
+from hosts_bed import fix_writers
 from program import PROGRAM, Up, run
 from tap import PATIENCE, free_port, note, play, skip_all, until
 
@@ -66,7 +67,8 @@ def found(data, *hosts):
         contacts.append(f'{host}={must("key", "new", f"{host}/node.key")}@{address}')
         Path(host, 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nreleases = "releases"\n'
                                            'components = [{ file = "sum.toml" }]\n')
-    must('compose', 'organism', 'sum', 'first.wasm', *OPERATOR, '--hosts', *contacts, '-o', 'sum.toml')
+    must('compose', 'organism', 'sum', 'first.wasm', *OPERATOR, '--public', '--hosts', *contacts, '-o', 'sum.toml')
+    fix_writers('sum.toml')
     for host in hosts:
         shutil.copy('sum.toml', host)
         shutil.copy('first.wasm', host)

@@ -3,7 +3,7 @@
 
   live_withdrawal.py PROGRAM
 
-With DEFAULT_TRUST=1 the committees run on Raft.
+With TRUST_ALL=1 the committees run on Raft.
 Speaks TAP. The cases build on each other, and on the hosts of live_upgrades.py.
 """
 import os
@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 import live_upgrades
+from hosts_bed import fix_writers
 from live_upgrades import ADA, HOSTS, WAIT, allowed, ask, founding, hashes, healthy, kill, missed, module, must, refused, says, start, visit
 from program import PROGRAM, run
 from tap import PATIENCE, free_port, note, play, until
@@ -256,7 +257,8 @@ def replaced() -> None:
     contact = f'solo={must("key", "new", "solo/node.key")}@{address}'
     Path('solo/node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nreleases = "releases"\n'
                                       'components = [{ file = "solo.toml" }]\n')
-    must('compose', 'organism', 'solo', 'bad.wasm', *operator, '--hosts', contact, '-o', 'solo/solo.toml')
+    must('compose', 'organism', 'solo', 'bad.wasm', *operator, '--public', '--hosts', contact, '-o', 'solo/solo.toml')
+    fix_writers('solo/solo.toml')
     shutil.copy('bad.wasm', 'solo')
 
     def answers(revision: int) -> None:
@@ -284,8 +286,8 @@ def replaced() -> None:
 
 
 def main() -> int:
-    if os.environ.get('DEFAULT_TRUST'):
-        live_upgrades.TRUST = ''
+    if os.environ.get('TRUST_ALL'):
+        live_upgrades.TRUST = 'trust = "all"'
     with tempfile.TemporaryDirectory(prefix='coalition-withdrawal-') as folder:
         os.chdir(folder)
         os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')

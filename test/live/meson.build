@@ -71,7 +71,7 @@ live_tests = {
 foreach name, programs : live_tests
   variants = name in ['ledger', 'soak'] ? {'': [], '_trust': ['KV_TRUST=1']} : {'': []}
   variants += name == 'stalls' ? {'_raft': ['WITHOUT_SIMPLEX=1']} : {}
-  variants += name == 'withdrawal' ? {'_raft': ['DEFAULT_TRUST=1']} : {}
+  variants += name == 'withdrawal' ? {'_raft': ['TRUST_ALL=1']} : {}
   foreach suffix, variables : variants
     test('live_' + name + suffix, python,
          args: [apart, files('live_' + name + '.py'), coalition_exe] + programs, env: variables,

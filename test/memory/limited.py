@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import program
-from hosts_bed import ask, must
+from hosts_bed import ask, fix_writers, must
 from tap import PATIENCE, Missing, Unanswered, free_ports, note, until
 
 MB = 1_000_000
@@ -63,9 +63,10 @@ class Hosts:
         self.port.update({host: free_ports(2) for host in hosts})
         contacts = [ask('host', 'init', f'127.0.0.1:{self.port[host]}', '--name', host, '--dir', host)['contact'] for host in hosts]
         file = Path(f'{name}.toml')
-        must('compose', 'organism', name, *words, '--key', KEY, '--hosts', *contacts, '-o', file)
+        must('compose', 'organism', name, *words, '--key', KEY, '--public', '--hosts', *contacts, '-o', file)
+        fix_writers(file)
         if not simplex:
-            file.write_text(re.sub(r'(?m)^trust *=.*\n', '', file.read_text(encoding='utf-8')), encoding='utf-8')
+            file.write_text(re.sub(r'(?m)^trust *=.*', 'trust = "all"', file.read_text(encoding='utf-8')), encoding='utf-8')
 
     def found(self, hosts: str, file: str, options: Sequence[object] = ()) -> None:
         for host in hosts:

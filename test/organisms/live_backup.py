@@ -45,7 +45,7 @@ class Machines(contextlib.ExitStack):
             for folder in '.' + hosts:
                 Path(folder, name + '.toml').write_text(
                     f'schema_version = 1\nkind = "organism"\nname = "{name}"\nacl = []\noperator = "{operator}"\n'
-                    f'committee = {json.dumps([address[h] for h in hosts])}\n{end}')
+                    f'committee = {json.dumps([address[h] for h in hosts])}\ntrust = "all"\n{end}')
         self.start(self.hosts, '--found')
 
     def start(self, hosts, *options):
@@ -247,7 +247,7 @@ def whole_up():
     """the directory of a stopped `up` comes back with every member, and never with only some"""
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
-        Path('map.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "notes"\n{MAP}')
+        Path('map.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "notes"\ntrust = "all"\n{MAP}')
         with Running(folder, 'map.toml') as up:
             facts('put', up.dir, 'k', 'kept', *WAIT)
             facts('committee', up.file, '--wait', *WAIT)

@@ -241,7 +241,7 @@ class Quay:
         venue = self.stack.enter_context(Exchange()).source('kraken')
         for name, content in ('price-feed', {'pairs': [ETHER]}), ('feed', {**venue, **BOOK, 'interval': '2s'}):
             Path(draft(name, name, **content)).write_text(toml_lines(peers=self.hosts.contacts) + Path(f'{name}.draft').read_text())
-            must('compose', 'organism', name, f'{name}.draft', *OPERATOR, '--hosts', contact, '-o', f'{name}.toml')
+            must('compose', 'organism', name, f'{name}.draft', *OPERATOR, '--public', '--hosts', contact, '-o', f'{name}.toml')
             self.deploy(name)
         Path('prices').write_text('''while printf '{"pair": "ETH/USDC", "price": "2000.00", "time_ms": %s000}\\n' $(date +%s); do sleep 2; done\n''')
         must('host', 'configure', 'price-feed.toml', 'feed.toml', '--source', f'price-feed=exec:sh {Path("prices").resolve()}', '--found', *self.hosts.place('feeds'))

@@ -70,7 +70,7 @@ def under_up(folder):
     """`up` gives tickets to a gated module and a gated organism, and both outlive their first ones"""
     gate = '{ require = "readers" }'
     file = write(folder, 'c.toml', 'schema_version = 1\ninstance_name = "c"\n[ticket_issuer]\nname = "t"\nacl = []\n'
-                 f'[almanac]\ninstance = "a"\nacl = [{{ require = "own-issuer" }}, {gate}]\n')
+                 f'[almanac]\ninstance = "a"\ntrust = "all"\nacl = [{{ require = "own-issuer" }}, {gate}]\n')
     board = write(folder, 'board.toml', f'schema_version = 1\nkind = "organism"\nname = "board"\n{ONE}'
                   f'acl = [{{ require = "issuer", root = "{facts("freeze", file)["tickets_root"]}" }}]\n'
                   '[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n')

@@ -55,7 +55,8 @@ class Scene:
                                (r'(operator) *= "\w+"', f'"{operator}"'), (r'(cadence_ms|period_ms) *= \d+', 400),
                                (r'(card_max_age) *= \d+', 86400000)):
             text = re.sub('^' + pattern, rf'\1 = {value}', text, flags=re.S | re.M)
-        Path(FILE).write_text(text)
+        text = re.sub(r'(?m)^(trust|quorum|public) *=.*\n', '', text)
+        Path(FILE).write_text(re.sub(r'(?m)^(?=committee)', 'trust = "all"\npublic = "write"\n', text))
         shutil.copy(Path(ROOT, 'examples/price-feed.toml'), '.')
 
     def start(self, *hosts):

@@ -86,7 +86,7 @@ class Scene(dict):
                 '--days', str(days), '-o', self[name].folder / 'atlas.ticket')
 
     def committee(self, names):
-        return f'committee = {[f"{name}={self[name].contact}" for name in names]}'
+        return f'committee = {[f"{name}={self[name].contact}" for name in names]}\ntrust = "all"'
 
     def organism(self, role, name, members, rest):
         path = self.folder / f'{role}.toml'

@@ -171,7 +171,7 @@ def changes_today(f):
             pledge('first-site', 'erik', 4, 'ann.key')
             assert total('first-site', 'erik') == 4 and pledge('first-site', 'erik', 4, 'bob.key', status=None).returncode == 1
         with holds('today: the new operator proposes a detached rotation'):
-            run('compose', 'organism', 'pledges', 'pledges.py', '--set', 'limit=2000', *f['compose'], '-o', 'pledges-2000.toml')
+            run('compose', 'organism', 'pledges', 'pledges.py', '--set', 'limit=2000', *f['compose'], '--public', '-o', 'pledges-2000.toml')
             assert ask(*raise_limit(2000, 'september'), *WAIT)['event'] == 'detached'
         own_logs('today', said())
 
@@ -185,8 +185,9 @@ def changes():
         same(f'{file} verifies against the first handshake', lambda: stored_proof(file, 'first-site'))
 
     def composed():
-        run('compose', 'organism', 'pledges', 'pledges.py', '--set', 'limit=1000', *f['compose'], '-o', 'again.toml')
+        run('compose', 'organism', 'pledges', 'pledges.py', '--set', 'limit=1000', *f['compose'], '--public', '-o', 'again.toml')
         return ask('organism', 'again.toml')
+    # --public is the upgrade step for a command that left the organism readable.
     same('`compose --listed --quorum two-thirds` gives the same ids', composed)
     at_dates(f, ('then', 60, changes_then), ('later', 40 * DAY, changes_later), ('today', 200 * DAY, changes_today))
 

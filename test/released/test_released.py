@@ -20,7 +20,7 @@ sys.path.append(str(ROOT / 'python/tests'))
 import coalition
 from coalition import Surface, codec, id_of
 from committee import Thread
-from live_bed import Up, agree, ask, checked, unharmed
+from live_bed import FILE, Up, agree, ask, checked, run, unharmed
 from tap import PATIENCE, play, until
 
 ARCHIVES = sorted(path for path in Path(__file__).parent.glob('*.tar.gz') if re.match(r'[0-9a-f]+\.', path.name))
@@ -78,8 +78,8 @@ def coalition_up(folder):
     # The archived feed has a silent source.
     node, source = folder / 'run/price-feed.eur-1/node.toml', f'exec:{EXAMPLES / "prices"}'
     node.write_text(re.sub('exec:[^\'"]*', source, node.read_text()))
-    up = Up(folder, name='run', more=('--with', EXAMPLES / 'price-feed.toml', '--source',
-                                      f'price-feed.eur={source}'))
+    up = Up(folder, FILE, name='run', more=('--with', EXAMPLES / 'price-feed.toml', '--source',
+                                            f'price-feed.eur={source}'))
     try:
         up.wait(lambda: up.ready, '`up` to be ready')
         agree(up)
@@ -126,17 +126,30 @@ def takes_trust(folder):
         assert [card['signature'] for card in ask('atlas', 'list', up.file)['cards']] == [card['signature'] for card in cards] != []
 
 
+def states_trust(folder):
+    """`doctor` fails for the Atlas of run/, whose file has no `trust`, until the file states it"""
+    def doctor():
+        ran = run('doctor', up.dir, '--json')
+        return ran.status, {f['check'] for f in json.loads(ran.out)['findings'] if f['verdict'] == 'problem'}
+
+    with coalition_up(folder) as up:
+        until(lambda: doctor() == (1, {'liars'}), 'doctor to fail for the trust alone')
+        Path(up.file).write_text(Path(up.file).read_text().replace('[atlas]\n', '[atlas]\ntrust = "all"\n'))
+        until(lambda: doctor() == (0, set()), 'doctor to succeed')
+
+
 def unpacked(archive, case):
     """The case, on a fresh copy of the archive without stored/."""
     @functools.wraps(case)
-    def run():
+    def on_a_copy():
         with tempfile.TemporaryDirectory(prefix='coalition-released-') as parent:
             (folder := Path(parent, archive.name.removesuffix('.tar.gz'))).mkdir()
             subprocess.run(['tar', '--no-same-owner', '--anchored', '--exclude=./stored', '-xzf', archive, '-C', folder], check=True)
             case(folder)
-    run.__doc__ = f'{archive.name}: {case.__doc__}'
-    return run
+    on_a_copy.__doc__ = f'{archive.name}: {case.__doc__}'
+    return on_a_copy
 
 
 CASES = [unpacked(archive, case) for archive in ARCHIVES for case in (board, run_goes_on)]
-sys.exit(play([*CASES, unpacked(Path(__file__).with_name('ecab3b9.tar.gz'), takes_trust)]) > 0)
+CASES += [unpacked(Path(__file__).with_name(f'{name}.tar.gz'), case) for name, case in (('ecab3b9', takes_trust), ('2ab77541c', states_trust))]
+sys.exit(play(CASES) > 0)

@@ -98,7 +98,10 @@ def reference():
 
 def bank():
     """shell and Python: four hosts of a bank, an import, an audit and a mirror"""
-    run('bank')
+    with example('bank') as (here, follow):
+        page = here.parent / 'page.md'  # the upgrade step: strangers read a composed organism only with --public
+        page.write_text(page.read_text(encoding='utf-8').replace('--admit-map users', '--admit-map users --public'), encoding='utf-8')
+        follow('page.md')
 
 
 def team():

@@ -17,8 +17,10 @@ static const char *files_committee(unsigned hosts)
         if ((hosts & BIT(i)) != 0)
             list = TEXT("%s\"%s\", ", list, files_contact(i));
     }
+    /* Only the plan raises the quorum. */
     return TEXT("committee = [%s]\n%s", list,
-                __builtin_popcount(hosts) >= 3 ? "trust = \"majority\"\n" : "");
+                __builtin_popcount(hosts) >= 3 ? "trust = \"majority\"\nquorum = \"majority\"\n"
+                                               : "");
 }
 
 void files_write(struct mk_env *e, const char *path, struct mk_str text)
@@ -86,9 +88,10 @@ static const char *files_head(const char *name, unsigned hosts)
 struct rotation_text files_added(struct planned *c)
 {
     const char *name = TEXT("added%u", c->index);
-    const struct mk_str text = mk_str_of(
-        TEXT("%ssurface = [{ kind = \"map\", name = \"levels\", layout = \"u16>str\" }]\n",
-             files_head(name, plan_lasting_hosts())));
+    const struct mk_str text =
+        mk_str_of(TEXT("%spublic = \"write\"\n"
+                       "surface = [{ kind = \"map\", name = \"levels\", layout = \"u16>str\" }]\n",
+                       files_head(name, plan_lasting_hosts())));
     struct coa_organism_file f;
 
     c->added = files_parse(&f, text).organism_id;
@@ -99,13 +102,16 @@ static struct rotation_text files_notes(void)
 {
     struct mk_buf text = {0};
 
-    mk_buf_printf(&text, "%sacl = [{ require = \"%s\", peers = [\"%s\"",
+    mk_buf_printf(&text, "%spublic = \"read\"\nacl = [{ require = \"%s\", peers = [\"%s\"",
                   files_head("notes", BIT(scene.n_first) - 1), scene.is_listed ? "listed" : "peers",
                   MK_HEX(&scene.writer.peer));
     for (const struct planned *c = scene.changes; c < scene.changes + CHANGES; c++) {
         if (c->kind == EXCLUDE)
             mk_buf_printf(&text, ", \"%s\"", MK_HEX(&c->key.peer));
     }
+    /* `peers` admits the hosts anyway, and a founding requires that it says so. */
+    for (unsigned i = 0; !scene.is_listed && i < scene.n_first; i++)
+        mk_buf_printf(&text, ", \"%s\"", MK_HEX(&scene.hosts[i].peer));
     mk_buf_put_str(&text, "] }]\n\n[content]\ntype = \"notes\"\nsetting = 0\n");
     if (scene.is_wasm) {
         const struct mk_id hash = mk_hash(notes_module(0));
@@ -126,10 +132,11 @@ struct rotation_texts files_first(void)
 
     v[1] = files_notes();
     v[0].name = MK_STR("coalition.toml");
-    v[0].text = mk_str_of(TEXT(
-        "schema_version = 1\ninstance_name = \"harbour\"\noperator = \"%s\"\n\n%s\n"
-        "[atlas]\ninstance = \"default\"\nacl = [{ require = \"peers\", peers = [\"%s\"] }]\n%s",
-        operator_, files_row(v[1]), operator_, files_committee(BIT(scene.n_first) - 1)));
+    v[0].text = mk_str_of(
+        TEXT("schema_version = 1\ninstance_name = \"harbour\"\noperator = \"%s\"\n\n%s\n"
+             "[atlas]\ninstance = \"default\"\npublic = \"read\"\n"
+             "acl = [{ require = \"peers\", peers = [\"%s\"] }]\n%s",
+             operator_, files_row(v[1]), operator_, files_committee(BIT(scene.n_first) - 1)));
     MUST(coa_handshake_make(&handshake, files_save(loader.loop, "first", all), &loader.base.loader,
                             &scene.fault));
     scene.handshake = handshake.json;
