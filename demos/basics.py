@@ -191,7 +191,7 @@ class Demo:
             return
         self.step("start a map on four hosts with majority trust; one of them turns dishonest, and writes continue")
         with hosts_bed.temporary_hosts() as hosts:
-            hosts.found(["north", "south", "east", "west"], "--quorum", "two-thirds", first=[self.dishonest])
+            hosts.found(["north", "south", "east", "west"], first=[self.dishonest])
             liar, = hosts.program
             hosts_bed.misbehave(liar, "censors abstains equivocates")
             self.say(f"{liar} now drops writes, signs no results, and sends each member a different block")

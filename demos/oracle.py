@@ -52,7 +52,7 @@ def show_contract(folder, file, chain, tick):
 def start(hosts, sources, chain_file):
     hosts.settings['prices.settings.toml'] = f'chain = "{chain_file}"\n'
     content = {'cadence': '1s', 'pairs': [pair(sources, fresh_sources=3)], 'evm': {'deviation_bps': 50, 'heartbeat': '5s'}}
-    say(f'$ coalition compose organism prices prices.draft --key operator.key --quorum two-thirds --hosts *.host -o {FILE}')
+    say(f'$ coalition compose organism prices prices.draft --key operator.key --public --hosts *.host -o {FILE}')
     say(hosts.compose('organism', 'prices', draft('prices', 'price-oracle', **content), '-o', FILE))
     hosts.run_all(FILE)
 

@@ -87,14 +87,14 @@ threshold = 3
 committee_size = 4
 END
 coalition key new operator.key
-coalition compose organism vault draft.toml --key operator.key --quorum two-thirds \
+coalition compose organism vault draft.toml --key operator.key \
     --hosts north.host south.host east.host west.host -o vault.toml
 
 step "Their hosts generate a key. Any three can sign, and none ever holds it."
 for owner in north south east west; do
     start "$owner" vault.toml --dir "$owner"
 done
-coalition signer create vault.toml --timeout 60
+coalition signer create vault.toml --key operator.key --timeout 60
 
 step "They make an ordinary Ed25519 signature."
 sign vault.toml born

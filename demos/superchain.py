@@ -16,7 +16,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
 from demo_bed import perform, tell
 from evm_bed import ETHER
 from live_bed import ROOT, ask, run
-from service_bed import Running
+from service_bed import Running, put_on_raft
 from tap import free_ports, until
 from trial import PATIENCE, SlotLost, Trial, fresh_address, retried
 
@@ -30,6 +30,7 @@ def lay_out(folder: Path) -> str:
     """Copies the examples, and draws the ledger's signers. Returns its file."""
     for name in 'superchain', ROUTER, LEDGER, 'price-feed':
         shutil.copy(Path(ROOT, 'examples', name + '.toml'), folder)
+        put_on_raft(folder / f'{name}.toml')  # so many members under majority trust would need more than two cores
     made = ask('ledger', 'new', folder / f'{LEDGER}.toml', '-o', folder / 'ledger', '--port', str(free_ports(3)))
     return str(made['file'])
 

@@ -16,6 +16,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import tomllib
 from http.server import SimpleHTTPRequestHandler
 from pathlib import Path
 
@@ -23,6 +24,7 @@ from cloud import machine
 from cloud.machine import DENIED, GATEWAY, Machine, until
 from cloud.server import Server
 from program import ROOT
+from service_bed import put_on_raft
 
 SSHD = '/usr/sbin/sshd'
 
@@ -161,9 +163,11 @@ class Site(contextlib.ExitStack):
             f'runner = {{ url = "{self.url}/run", sha256 = "{hashlib.sha256(self.runner.read_bytes()).hexdigest()}" }}', *backends]))
 
     def bridge(self, *backends, join=None, options=(), **settings):
-        """Runs `bridge new` and returns the arguments of `up`. The first is a new coalition file, or `join`."""
+        """Runs `bridge new` and returns the arguments of `up`. The first is a new coalition file, or `join`. Anybody may rent."""
         self.configure(*backends, **settings)
-        options = [*options, *(['--join', join] if join else [])]
+        has_module = join and 'compute' in tomllib.loads(Path(join).read_text(encoding='utf-8'))
+        options = [*options, *(['--join', join] if join else []), *([] if has_module else ['--admit', 'all'])]
         file = json.loads(output(self.program, 'bridge', 'new', '-o', self.home, '--json', *options))['file']
         parts = [p for p in (self.home / 'bridge.toml', self.home / 'zipnet.toml') if p.exists()]
+        put_on_raft(*parts, *([] if has_module else [file]))
         return [file, *(word for part in parts for word in ('--with', str(part)))]

@@ -20,7 +20,7 @@ def image_signer(folder: str, emulator: str, host: str = '127.0.0.1') -> Iterato
     operator = f'{folder}/images-operator.key'
     file = organism(folder, 'images', 'signer',
                     toml_lines(type_tag='image-key.v1', scheme='bls-aggregate-g1', threshold=2, committee_size=3),
-                    toml_lines(operator=facts('key', 'new', operator)['peer'], committee=[n.contact for n in nodes]))
+                    toml_lines(public='write', operator=facts('key', 'new', operator)['peer'], committee=[n.contact for n in nodes]))
     with contextlib.ExitStack() as stack:
         stacks = [stack.enter_context(contextlib.ExitStack()) for _ in nodes]
         for node, own in zip(nodes, stacks):

@@ -2,10 +2,12 @@
 import contextlib
 import json
 import os
+import re
 import shlex
 import signal
 import sys
 import tempfile
+from pathlib import Path
 
 from clocks import clock_variables
 from frame import run, write
@@ -14,6 +16,7 @@ from tap import Missing, on_term, until
 
 SANITIZERS = os.environ.get('MK_SANITIZERS', 'none')
 IS_TSAN = 'thread' in SANITIZERS
+ALL = 'trust = "all"\n'
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -39,9 +42,22 @@ def need_interruptible_loops():
         raise Missing('TSan delays signals until the next library call')
 
 
+def on_raft(text):
+    """The file's text with trust = "all", for an organism or for each module. Raft costs less CPU time than Simplex."""
+    text = re.sub(r'(?m)^trust *= "\w+"\n', '', text)
+    if re.search(r'(?m)^kind *= "organism"', text):
+        return ALL + text
+    return re.sub(r'(?m)^\[(atlas|almanac|chronicle|compute|randomness)\]\n', lambda table: table[0] + ALL, text)
+
+
+def put_on_raft(*paths):
+    for path in map(Path, paths):
+        path.write_text(on_raft(path.read_text(encoding='utf-8')), encoding='utf-8')
+
+
 def example(folder, service):
-    """Writes the service's example as SERVICE.toml and returns its path."""
-    return write(folder, service + '.toml', checked('services', service, '--example'))
+    """Writes the service's example as SERVICE.toml, on Raft, and returns its path."""
+    return write(folder, service + '.toml', on_raft(checked('services', service, '--example')))
 
 
 def stored_bytes(folder):
@@ -89,7 +105,10 @@ class Running(Up):
 
 
 def organism(folder, name, service, content='', keys=''):
-    """Writes NAME.toml, with these lines in [content] and these keys before it; returns its path."""
+    """Writes NAME.toml, with these lines in [content] and these keys before it; returns its path.
+
+    It is on Raft, unless the keys state a trust."""
+    keys = keys if re.search(r'(?m)^trust *=', keys) else ALL + keys
     return write(folder, name + '.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{keys}\n'
                                          f'[content]\ntype = "{service}"\n{content}\n')
 

@@ -12,6 +12,7 @@ from chain_bed import fresh_chain
 from evm_bed import ETHER
 from lattice_hosts import LatticeHosts
 from live_bed import PROGRAM, run
+from service_bed import put_on_raft
 from tap import Unanswered, free_ports, until
 
 GWEI = 10**9
@@ -63,6 +64,7 @@ class Trial(contextlib.ExitStack):
         endpoint = () if {'--endpoint', '--listen', '--relay'} & set(options) else ('--endpoint', f'http://127.0.0.1:{self.port}')
         self.ask('new', self.name, '--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder,
                  *endpoint, '--port', self.port + 1, *options, '-o', self.dir)
+        put_on_raft(*Path(self.dir).glob('*.toml'))
 
     def show(self, *words, at=''):
         if self.verbose:
@@ -171,7 +173,8 @@ class OwnersTrial(Trial):
         self.enter_context(self.hosts)
         owners = self.hosts.prepare()
         with self.chain.deploying():
-            self.hosts.create('--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder, *options, *owners)
+            self.hosts.create('--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder, *options, *owners,
+                              '--pool-readers', 'all')
         self.hosts.send('north', self.name, '.')
         self.hosts.found('--rpc', self.chain.url, '--endpoint', f'http://127.0.0.1:{self.port}')
         self.pages = f'http://127.0.0.1:{self.hosts.port["north"] + 1}'

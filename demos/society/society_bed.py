@@ -87,7 +87,7 @@ class Society(Market):
         return [f'{self.peer(key.stem)}@127.0.0.1:{free_port()}' for key in keys]
 
     def organism(self, role, content, **keys):
-        keys = {'schema_version': 1, 'kind': 'organism', 'name': f'{NAME}.{role}', 'committee': self.hosts, **keys}
+        keys = {'schema_version': 1, 'kind': 'organism', 'name': f'{NAME}.{role}', 'committee': self.hosts, 'trust': 'all', **keys}
         self.include(role, self.write(role, **keys, content=content))
 
     def include(self, role, file):
@@ -135,7 +135,7 @@ class Society(Market):
         self.write('chronicle.settings', rpc_url=self.chain.url, account=account)
         dice = [self.key('dice-1'), self.key('dice-2')]
         self.write('randomness.settings', supply=[{'source': n, 'key': str(key)} for n, key in enumerate(dice)])
-        module = {'instance': 'default', 'acl': [], 'committee': self.hosts}
+        module = {'instance': 'default', 'acl': [], 'committee': self.hosts, 'trust': 'all'}
         sections = [
             ('[atlas]', module),
             ('[almanac]', {**module, 'cadence_ms': self.beat_ms}),

@@ -1,6 +1,7 @@
 /* toml_out.c - see toml_out.h. */
 #include "toml_out.h"
 
+#include <internal/choices.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -77,6 +78,25 @@ void coa_toml_head(struct mk_buf *out, const char *kind, struct mk_str name,
     coa_toml_text(out, kind != NULL ? "name" : "instance_name", name);
     if (operator_ != NULL)
         coa_toml_put(out, "operator = \"%s\"\n", MK_HEX(operator_));
+}
+
+void coa_toml_writers(struct mk_buf *out, const struct mk_peer *peers, size_t n)
+{
+    mk_buf_put_str(out, "acl = [{ require = \"peers\", peers = [");
+    for (size_t i = 0; i < n; i++)
+        coa_toml_put(out, "%s\"%s\"", i > 0 ? ", " : "", MK_HEX(&peers[i]));
+    mk_buf_put_str(out, "] }]\n");
+}
+
+void coa_toml_public(struct mk_buf *out, enum coa_public open)
+{
+    coa_choices_put_toml(out, &(struct coa_choices){.open = open}, &(struct mk_trust){0});
+}
+
+void coa_toml_publisher(struct mk_buf *out, const struct mk_peer *writer)
+{
+    coa_toml_writers(out, writer, 1);
+    coa_toml_public(out, COA_PUBLIC_READ);
 }
 
 void coa_toml_content(struct mk_buf *out, const char *type, const struct coa_form *form,

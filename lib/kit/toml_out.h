@@ -25,6 +25,12 @@ void coa_toml_loopback(struct mk_buf *out, const char *key, const struct mk_peer
  */
 void coa_toml_head(struct mk_buf *out, const char *kind, struct mk_str name,
                    const struct mk_peer *operator_);
+/** The line `acl`: only these keys and the committee's hosts write, and anybody may read. */
+void coa_toml_writers(struct mk_buf *out, const struct mk_peer *peers, size_t n);
+/** The line `public`, unless it is unstated. */
+void coa_toml_public(struct mk_buf *out, enum coa_public open);
+/** The lines of a service that publishes: anybody reads, and only that key and the hosts write. */
+void coa_toml_publisher(struct mk_buf *out, const struct mk_peer *writer);
 /** [content] of that type, and the value unless form is NULL. */
 void coa_toml_content(struct mk_buf *out, const char *type, const struct coa_form *form,
                       const void *value);

@@ -4,6 +4,7 @@
  * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
 #include "bridge/commands.h"
 #include "compute/shuffled.h"
+#include "lattice/owners.h"
 #include "lattice/plan.h"
 #include "toml_out.h"
 #include "credentials/credentials.h"
@@ -16,10 +17,7 @@
 #include <string.h>
 
 #define NEW_SETTINGS "bridge.settings.toml"
-#define NEW_COMPUTE                                                                      \
-    "\n[compute]\ninstance = \"default\"\ncard_max_age = 120000\n"                       \
-    "# An empty acl lets anybody who reaches the module order machines, at your cost.\n" \
-    "acl = []\n"
+#define NEW_COMPUTE "\n[compute]\ninstance = \"default\"\ncard_max_age = 120000\n"
 
 extern const char *const bridge_template[][2];
 
@@ -34,7 +32,10 @@ struct making {
     struct bridge_stall stalls[BRIDGE_STALLS_MAX];
     struct mk_str kinds[COMPUTE_LIST_MAX];
     struct mk_buf coalition;
-    bool open; /* the module admits every requester */
+    struct mk_key node;          /* the bridge's */
+    struct mk_peer_list writers; /* of a new module */
+    bool admits_all;             /* in their place */
+    bool open;                   /* the module's file says that anybody may request */
     struct mk_fault fault;
 };
 
@@ -124,7 +125,8 @@ static int new_find_module(struct making *m)
         coa_coalition_derive(&file.config, &ids, NULL);
         m->content.module = ids.modules[COA_COMPUTE].module_id;
         rv = ids.modules[COA_COMPUTE].shipped ? 0 : MK_ENOTFOUND;
-        m->open = rv == 0 && file.config.compute->body.acl.clauses.n == 0;
+        m->open = rv == 0 && file.config.compute->body.acl.clauses.n == 0 &&
+                  file.modules[COA_COMPUTE].choices.open == COA_PUBLIC_WRITE;
     }
     coa_coalition_file_done(&file);
     return rv;
@@ -148,9 +150,16 @@ static int new_compose_coalition(struct making *m)
         new_list(m, coa_tool_has(m->tool, "--hidden") ? COMPUTE_SHUFFLE_ROLE : "shuffle",
                  &zipnet->stable_id, "zipnet.toml");
     rv = new_find_module(m);
+    if (rv == 0 && coa_tool_has(m->tool, "--admit"))
+        return mk_fault(&m->fault, MK_EINVALID,
+                        "--admit: %s has [compute] already, whose `acl` says who may rent",
+                        m->file);
     if (rv != MK_ENOTFOUND)
         return rv;
     mk_buf_put_str(&m->coalition, NEW_COMPUTE);
+    if (!m->admits_all)
+        coa_toml_writers(&m->coalition, m->writers.v, m->writers.n);
+    coa_toml_public(&m->coalition, m->admits_all ? COA_PUBLIC_WRITE : COA_PUBLIC_READ);
     return new_find_module(m);
 }
 
@@ -158,16 +167,14 @@ static int new_compose_coalition(struct making *m)
 
 static void new_save_organism(struct making *m, struct coa_disk_writer *w)
 {
-    struct mk_key key;
-
-    credentials_key_draw(m->loop, &key);
-    coa_disk_save_key(w, &key, "seats/bridge.key");
+    coa_disk_save_key(w, &m->node, "seats/bridge.key");
     coa_toml_head(&w->text, "organism", m->name, &m->plan.operator_.peer);
-    coa_toml_put(&w->text, "committee = [\"%s@127.0.0.1:%u\"]\n", MK_HEX(&key.peer),
+    coa_toml_put(&w->text, "committee = [\"%s@127.0.0.1:%u\"]\n", MK_HEX(&m->node.peer),
                  m->plan.port + LATTICE_PLAN_MEMBERS);
+    /* It is a mailbox. Only the module's grants get an answer, and that is encrypted. */
+    coa_toml_public(&w->text, COA_PUBLIC_WRITE);
     coa_toml_content(&w->text, "bridge", &bridge_service.content, &m->content);
     coa_disk_save(w, 0, "bridge.toml");
-    mk_key_done(&key);
 }
 
 static int new_make(struct making *m)
@@ -181,6 +188,7 @@ static int new_make(struct making *m)
             mk_fault(&m->fault, MK_EEXISTS, "%s has a bridge; choose another directory", m->dir);
     coa_disk_expect_new(&w, "seats/bridge.key");
     rv = w.error;
+    lattice_plan_choose(&m->plan);
     if (rv == 0)
         rv = lattice_plan_link(&m->plan, &m->fault);
     if (rv == 0)
@@ -191,8 +199,10 @@ static int new_make(struct making *m)
         rv = mk_fault(
             &m->fault, MK_EINVALID,
             "--hidden makes a zipnet that anybody can join, which would bypass the `acl` of "
-            "[compute]; list a zipnet with an `acl` of its own as \"" COMPUTE_SHUFFLE_ROLE
-            "\" instead");
+            "[compute]; %s, or list a zipnet with an `acl` of its own as \"" COMPUTE_SHUFFLE_ROLE
+            "\"",
+            m->join == NULL ? "add `--admit all` if anybody may order machines at your cost"
+                            : "open the module with public = \"write\" and no `acl`");
     if (rv != 0)
         return rv;
     if (m->content.shuffle.some)
@@ -214,13 +224,6 @@ MK_STRUCT_DEFINE(bridge_made, "BridgeMade", NEW_MADE_TABLE)
 
 static void new_report(struct making *m)
 {
-    if (m->open)
-        coa_tool_note(m->tool,
-                      "warning: [compute] in %s has an empty `acl`, so anybody who reaches it can "
-                      "order machines, up to your `cap`. "
-                      "Before it leaves loopback, write a coalition file with an `acl` and make "
-                      "the bridge with --join.",
-                      m->file);
     if (m->tool->json) {
         coa_tool_say(m->tool, &bridge_made_type,
                      &(struct bridge_made){mk_str_of(m->file), m->content.stalls});
@@ -229,6 +232,9 @@ static void new_report(struct making *m)
     if (m->fleet.n_sites == 0)
         coa_tool_print(m->tool, "It has nothing to sell until you put your machines into %s.",
                        new_path(m, NEW_SETTINGS));
+    if (m->join == NULL && !coa_tool_has(m->tool, "--admit"))
+        coa_tool_print(m->tool, "Only you may rent, with --key %s.",
+                       new_path(m, "seats/operator-1.key"));
     coa_tool_print(m->tool, "Wrote %s. Run it with\n\n  coalition up %s --with %s/bridge.toml%s",
                    m->file, m->file, m->dir,
                    m->content.shuffle.some
@@ -257,7 +263,12 @@ static int new_read_options(struct making *m)
     status = coa_tool_value(t, "--port", 0, &mk_u16_type, &m->plan.port);
     if (status == 0 && (m->plan.port == 0 || m->plan.port > UINT16_MAX - LATTICE_PLAN_MEMBERS))
         status = coa_tool_misuse(t, "--port: it and the next three must be ports");
-    return status;
+    credentials_key_draw(m->loop, &m->node);
+    return status != 0 ? status
+                       : lattice_peers_read(
+                             t, &m->writers, &m->admits_all, "--admit",
+                             (struct mk_peers){
+                                 (struct mk_peer[]){m->plan.operator_.peer, m->node.peer}, 2});
 }
 
 int bridge_command_new(struct coa_tool *t)
@@ -271,6 +282,7 @@ int bridge_command_new(struct coa_tool *t)
     if (status == 0)
         new_report(&m);
     mk_buf_done(&m.coalition);
+    mk_key_done(&m.node);
     bridge_fleet_done(&m.fleet);
     lattice_plan_done(&m.plan);
     return status;

@@ -276,7 +276,8 @@ static int commands_retire(struct coa_tool *t)
 
 const struct coa_command bridge_commands[] = {
     {"bridge new",
-     "-o DIR [--name NAME] [--join COALITION] [--shuffle] [--hidden] [--slot DURATION] [--port N]",
+     "-o DIR [--name NAME] [--join COALITION] [--admit PEER...] [--shuffle] [--hidden] [--slot "
+     "DURATION] [--port N]",
      "Write a bridge's files and keys.\n"
      "The bridge's offers are configured in DIR/bridge.settings.toml. If that file is missing, a "
      "template is written.",
@@ -286,8 +287,10 @@ const struct coa_command bridge_commands[] = {
          "--name: The coalition's name; the bridge is NAME.bridge (default: market)",
          "--join: Add the bridge to this coalition file, which changes its id, instead of writing "
          "one",
+         "--admit: Who may order machines at your cost besides the operator: peer ids, or `all`",
          "--shuffle: Add a zipnet, through which requesters write anonymously",
-         "--hidden: The same, and the module takes requests through it (`compute shuffle`)",
+         "--hidden: The same, and the module takes requests through it (`compute shuffle`); it "
+         "needs `--admit all`",
          "--slot: The length of that zipnet's slots (default: 2s)",
          "--port: The first of four ports on loopback (default: any)", NULL},
      .offline = true},

@@ -197,6 +197,11 @@ static struct mk_buf *new_begin_part(struct making *m, unsigned part, const char
     else
         coa_toml_loopback(out, "committee", &m->keys[part].peer, 1,
                           m->plan.port + LATTICE_PLAN_MEMBERS + part);
+    /* Clients buy coupons and fetch answers under keys that nobody knows. */
+    if (part >= WORKERS)
+        coa_toml_public(out, COA_PUBLIC_WRITE);
+    else
+        coa_toml_publisher(out, &m->plan.operator_.peer);
     coa_toml_content(out, type, NULL, NULL);
     return out;
 }
@@ -385,8 +390,11 @@ static void new_instruct_hosts(struct making *m, const char *file)
 static int new_make(struct making *m)
 {
     const char *file = mk_arena_printf(&m->plan.arena, "%s/coalition.toml", m->dir);
-    int rv = lattice_plan_link(&m->plan, &m->fault);
+    int rv;
 
+    m->plan.has_public_pool = true; /* its prompts are encrypted to the workers */
+    lattice_plan_choose(&m->plan);
+    rv = lattice_plan_link(&m->plan, &m->fault);
     if (rv == 0)
         rv = new_choose_model(m);
     if (rv == 0)

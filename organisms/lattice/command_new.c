@@ -89,6 +89,14 @@ static int new_count(struct coa_tool *t, unsigned *ret)
     if (coa_tool_has(t, "--hosts") && (coa_tool_has(t, "--endpoint") || coa_tool_has(t, "--port")))
         return coa_tool_misuse(t, "--hosts takes no --port or --endpoint; each owner gives its "
                                   "endpoint to `coalition lattice install`");
+    if (only != NULL && strcmp(only, "zipnet") == 0) {
+        if (coa_tool_has(t, "--pool-readers"))
+            return coa_tool_misuse(t, "--only zipnet has no pool for --pool-readers");
+    } else if (coa_tool_has(t, "--hosts") && !coa_tool_has(t, "--pool-readers")) {
+        return coa_tool_misuse(t, "--hosts needs --pool-readers, since whoever reads the decrypted "
+                                  "orders can use them elsewhere; give the peer ids of the "
+                                  "searchers and of routers' hosts, or `all`");
+    }
     if (relay != NULL &&
         (why = mk_url_refusal(relay_without_key(mk_str_of(relay), &t->arena))) != NULL)
         return coa_tool_misuse(t, "--relay: %s", why);
@@ -137,6 +145,18 @@ static int new_begin(struct coa_tool *t, struct lattice_plan *ret)
         status = coa_tool_misuse(t, "--port: it and the next two must be ports");
     return status != 0 ? status
                        : coa_tool_value(t, "--payload", 0, &mk_u16_type, &ret->zipnet.payload);
+}
+
+static int new_choose(struct coa_tool *t, struct lattice_plan *p)
+{
+    struct mk_peer_list readers = {0};
+    const int status = lattice_peers_read(t, &readers, &p->has_public_pool, "--pool-readers",
+                                          (struct mk_peers){&p->operator_.peer, 1});
+
+    if (coa_tool_has(t, "--pool-readers") && !p->has_public_pool)
+        p->pool_readers = readers;
+    lattice_plan_choose(p);
+    return status;
 }
 
 static int new_router_order(const void *a, const void *b)
@@ -299,6 +319,8 @@ int lattice_command_new(struct coa_tool *t)
         status = coa_tool_fail(t, lattice_plan_check_dir(t->loop, dir, &fault), &fault);
     if (status == 0)
         status = lattice_plan_take_hosts(t, &plan);
+    if (status == 0)
+        status = new_choose(t, &plan);
     if (status == 0 && plan.n == COA_LATTICE_ORGANISMS)
         status = new_chain(t, &plan);
     if (status == 0)

@@ -70,6 +70,35 @@ int lattice_contacts_read(struct coa_tool *t, struct coa_contacts *ret, const ch
                : coa_tool_misuse(t, "%s: %s", option, fault.text);
 }
 
+static int owners_peer_order(const void *a, const void *b)
+{
+    return mk_peer_cmp(a, b);
+}
+
+int lattice_peers_read(struct coa_tool *t, struct mk_peer_list *ret, bool *ret_all,
+                       const char *option, struct mk_peers own)
+{
+    const unsigned given = coa_tool_count(t, option);
+    struct mk_peer *v = mk_arena_take(&t->arena, (own.n + given) * sizeof *v);
+    size_t n = own.n;
+
+    memcpy(v, own.v, n * sizeof *v);
+    *ret_all = given == 1 && strcmp(coa_tool_word(t, option, 0), "all") == 0;
+    for (unsigned i = 0; !*ret_all && i < given; i++) {
+        /* The word is not quoted, since it may be a secret key by mistake. */
+        if (mk_peer_unhex(&v[n], mk_str_of(coa_tool_word(t, option, i))) != 0)
+            return coa_tool_misuse(
+                t, "%s: expected `all` alone, or peer ids as `coalition key show` prints them",
+                option);
+        n += !mk_peer_among(&v[n], v, n);
+    }
+    if (n > MK_PEER_LIST_MAX)
+        return coa_tool_misuse(t, "%s: at most %zu keys", option, MK_PEER_LIST_MAX - own.n);
+    mk_sort(v, n, sizeof *v, owners_peer_order);
+    *ret = (struct mk_peer_list){v, n};
+    return 0;
+}
+
 /* --- contributions ---------------------------------------------------------------------------- */
 
 static struct mk_id owners_lattice_id(const char *name)
@@ -336,7 +365,7 @@ static int owners_take_operator(struct coa_tool *t, struct lattice_plan *p)
 int lattice_plan_take_hosts(struct coa_tool *t, struct lattice_plan *p)
 {
     static const char *const companions[] = {"--aggregator", "--quorum", "--key"};
-    const char *quorum = coa_tool_word_or(t, "--quorum", "majority");
+    const char *quorum = coa_tool_word(t, "--quorum", 0);
     struct lattice_owners *all = mk_arena_take(&t->arena, sizeof *all);
     int status;
 
@@ -346,8 +375,11 @@ int lattice_plan_take_hosts(struct coa_tool *t, struct lattice_plan *p)
     }
     if (!coa_tool_has(t, "--hosts"))
         return 0;
-    p->two_thirds = strcmp(quorum, "two-thirds") == 0;
-    if (!p->two_thirds && strcmp(quorum, "majority") != 0)
+    if (quorum != NULL && strcmp(quorum, "two-thirds") == 0)
+        p->stated.trust.rule = MK_TRUST_TWO_THIRDS;
+    else if (quorum != NULL && strcmp(quorum, "majority") == 0)
+        p->stated.choices.keeps_majority = true;
+    else if (quorum != NULL)
         return coa_tool_misuse(t, "--quorum: expected majority or two-thirds");
     status = owners_read(t, all, p->name);
     if (status != 0)

@@ -57,9 +57,14 @@ int lattice_owners_seats(const struct lattice_owners *o,
                          struct lattice_seat ret[COA_LATTICE_ORGANISMS], const char *name,
                          const struct mk_key *host, struct mk_arena *a, struct mk_fault *reterr);
 
+/** The peer ids that an option gives and those of `own`, sorted and each once. *ret_all: the option
+ * says `all` instead. A status. */
+int lattice_peers_read(struct coa_tool *t, struct mk_peer_list *ret, bool *ret_all,
+                       const char *option, struct mk_peers own);
+
 /** If the command has --hosts, puts those owners in the place of the plan's own members. It also
  * reads --aggregator, --quorum and --key, which it creates if need be. Call it before
- * lattice_plan_link(). The plan then borrows from the tool. A status. */
+ * lattice_plan_choose(). The plan then borrows from the tool. A status. */
 int lattice_plan_take_hosts(struct coa_tool *t, struct lattice_plan *p);
 
 #endif /* ORGANISMS_LATTICE_OWNERS_H */

@@ -1,8 +1,10 @@
 /* plan.c - the keys and contents of plan.h. */
 #include "lattice/plan.h"
 #include "lattice/ceremony.h"
+#include "lattice/owners.h"
 #include "credentials/credentials.h"
 
+#include <internal/choices.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -168,6 +170,38 @@ void lattice_plan_boost(struct lattice_plan *p, struct mk_env *e, struct relay_f
     p->atelier.payer = true;
     p->atelier.fee_recipient = p->payer.address;
     p->relay.policy = (struct relay_policy){relay_policy_MevBoost, .u.mev_boost = {genesis_fork}};
+}
+
+/* --- trust and access ------------------------------------------------------------------------- */
+
+static struct mk_acl_composition plan_acl(struct lattice_plan *p, struct mk_acl_clause first,
+                                          bool gates_readers)
+{
+    const struct mk_acl_clause v[] = {first, {mk_acl_clause_GateReaders}};
+
+    return (struct mk_acl_composition){{mk_arena_copy(&p->arena, v, sizeof v), 1u + gates_readers}};
+}
+
+void lattice_plan_choose(struct lattice_plan *p)
+{
+    const struct mk_acl_clause operator_ = {mk_acl_clause_PeerList,
+                                            .u.peer_list = {{&p->operator_.peer, 1}}};
+
+    p->trust = coa_choices_new_trust(&p->stated,
+                                     p->owners != NULL ? p->owners->hosts.n : LATTICE_PLAN_MEMBERS);
+    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++) {
+        /* Wallets and searchers come with keys that nobody knows. */
+        const bool has_clients = o == LATTICE_ZIPNET || o == LATTICE_OFFER;
+
+        p->open[o] = has_clients ? COA_PUBLIC_WRITE : COA_PUBLIC_READ;
+        if (!has_clients)
+            p->configs[o].acl = plan_acl(p, operator_, false);
+    }
+    if (!p->has_public_pool)
+        p->open[LATTICE_UNSEAL] = COA_PUBLIC_UNSTATED;
+    if (p->pool_readers.n > 0)
+        p->configs[LATTICE_UNSEAL].acl = plan_acl(
+            p, (struct mk_acl_clause){mk_acl_clause_Listed, .u.listed = {p->pool_readers}}, true);
 }
 
 /* --- contents --------------------------------------------------------------------------------- */

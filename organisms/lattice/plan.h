@@ -3,6 +3,7 @@
  *
  *     lattice_plan_init(&plan, loop, "dev", 2, lattice_preset_L2, 0);      zipnet and unseal alone
  *     plan.zipnet.payload = 4096;                                          any other parameters
+ *     lattice_plan_choose(&plan);
  *     lattice_plan_link(&plan, &fault);
  *     lattice_plan_write(&plan, loop, "dev", &fault);
  *     lattice_plan_done(&plan); */
@@ -51,7 +52,9 @@ struct lattice_plan {
     struct evm_account payer; /* with atelier's `payer` */
     const struct lattice_owners *owners; /* who replace the members; borrowed, or NULL */
     struct lattice_opt_hash creation;    /* the transaction that deployed the settlement contract */
-    bool two_thirds;                     /* their quorum */
+    struct coa_notes stated;             /* the trust that an option asks for */
+    bool has_public_pool;                /* anybody may read unseal */
+    struct mk_peer_list pool_readers;    /* else only these, sorted; n 0: nobody has chosen */
 
     struct zipnet_content zipnet;
     struct unseal_content unseal;
@@ -59,6 +62,10 @@ struct lattice_plan {
     struct atelier_content atelier;
     struct relay_content relay;
     struct tally_content tally;
+
+    /* Set by lattice_plan_choose(). */
+    struct mk_trust trust;
+    enum coa_public open[COA_LATTICE_ORGANISMS];
 
     /* Set by lattice_plan_link(). */
     const void *contents[COA_LATTICE_ORGANISMS];
@@ -78,6 +85,9 @@ void lattice_plan_init(struct lattice_plan *ret, struct mk_env *e, const char *n
                        enum lattice_preset_number preset, uint32_t slot_ms);
 /** Sets relay's policy MevBoost, and atelier's `payer` with a new account. */
 void lattice_plan_boost(struct lattice_plan *p, struct mk_env *e, struct relay_fork genesis_fork);
+/** Settles the trust, and who reads and writes each organism. Call it once the operator and the
+ * hosts are known. Without it the files state none of that, as a simulation needs them. */
+void lattice_plan_choose(struct lattice_plan *p);
 /** Makes the contents fit, and derives the ids. The clock and the payload come from zipnet's, the
  * chain and the contracts from atelier's, `routed` from offer's. MK_EMALFORMED: a name or a content
  * breaks a rule. */

@@ -4,6 +4,7 @@
 #include "lattice/owners.h"
 #include "toml_out.h"
 
+#include <internal/choices.h>
 #include <internal/contacts.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
@@ -29,10 +30,22 @@ static void files_put_members(const struct lattice_plan *p, struct mk_buf *out, 
 void lattice_plan_print_committee(const struct lattice_plan *p, struct mk_buf *out)
 {
     files_put_members(p, out, "committee");
-    if (p->owners != NULL)
-        coa_toml_text(out, "trust", MK_STR("majority"));
-    if (p->two_thirds)
-        coa_toml_text(out, "quorum", MK_STR("two-thirds"));
+    mk_trust_put_toml(out, &p->trust);
+    coa_choices_put_toml(out, &p->stated.choices, &p->trust);
+}
+
+static void files_put_access(const struct lattice_plan *p, struct mk_buf *out,
+                             enum lattice_organism o)
+{
+    if (o == LATTICE_UNSEAL && p->pool_readers.n > 0) {
+        coa_toml_put(out, "acl = [{ require = \"listed\", peers = [\n");
+        for (size_t i = 0; i < p->pool_readers.n; i++)
+            coa_toml_put(out, "    \"%s\",\n", MK_HEX(&p->pool_readers.v[i]));
+        coa_toml_put(out, "] }, { require = \"readers\" }]\n");
+    } else if (p->configs[o].acl.clauses.n > 0) {
+        coa_toml_writers(out, &p->operator_.peer, 1);
+    }
+    coa_toml_public(out, p->open[o]);
 }
 
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o)
@@ -41,6 +54,7 @@ void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum l
 
     coa_toml_head(out, "organism", p->configs[o].name, &p->operator_.peer);
     lattice_plan_print_committee(p, out);
+    files_put_access(p, out, o);
     coa_toml_content(out, COA_LATTICE_ORGANISM_NAMES[o], &form, p->contents[o]);
 }
 
@@ -92,9 +106,7 @@ void lattice_plan_save_deployment(struct lattice_plan *p, struct coa_disk_writer
         addresses[i] = hosts.v[i].address;
     }
     if (hosts.n >= MK_TRUST_MEMBERS_MIN)
-        mk_deployment_state_trust(
-            &d, &(struct mk_trust){p->two_thirds ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY, 1},
-            &p->arena);
+        mk_deployment_state_trust(&d, &p->trust, &p->arena);
     mk_deployment_sign(&d, &p->operator_);
     mk_encode(&w->text, &mk_deployment_type, &d);
     coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.deployment", name.p));

@@ -7,8 +7,11 @@ static const char *const new_options[] = {
     "--hosts: The owners' files from `lattice prepare`; their hosts run it, with majority trust",
     "--aggregator: With --hosts: the contact of a further host, from `host init`; up to four",
     "--key: With --hosts: the operator's key; it is created if the file does not exist",
-    "--quorum: With --hosts: `two-thirds` requires two thirds of them to sign (default: a "
-    "majority)",
+    "--quorum: With --hosts: `majority` survives more failures, and fewer liars (default: "
+    "`two-thirds`, from four hosts on)",
+    "--pool-readers: Who reads the decrypted orders besides the hosts and the operator: peer ids, "
+    "or "
+    "`all`; --hosts needs it",
     "--only: zipnet, or zipnet,unseal: these alone, without a chain",
     "--chain: The chain's id",
     "--rpc: A node of the chain",
@@ -66,7 +69,7 @@ static const struct coa_command commands[] = {
      "ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] [--router FILE...] [--ledger FILE] "
      "[--endpoint URL | --listen ADDR | --relay RELAY] [--beacon URL] [--preset NAME] [--slot "
      "DURATION] [--genesis SECONDS] [--payload N] [--shuffled-bids] [--port N] [--hosts DEAL...] "
-     "[--aggregator CONTACT...] [--key FILE] [--quorum Q]",
+     "[--aggregator CONTACT...] [--key FILE] [--quorum Q] [--pool-readers PEER...]",
      "Create a lattice's files, for several owners' hosts or for one operator.\n"
      "Without --hosts, it also creates the keys and key shares of three members on this machine.",
      "file", lattice_command_new, new_options, true},

@@ -5,6 +5,7 @@
 #include "ledger/internal.h"
 #include "toml_out.h"
 
+#include <internal/choices.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -24,6 +25,7 @@ struct new_plan {
     struct lattice_seat seats[MEMBERS];
     struct mk_str signers[MEMBERS];
     uint16_t port;
+    struct mk_trust trust; /* to add; none if the file states its own */
     struct mk_str text;
 };
 
@@ -44,7 +46,7 @@ static void new_draw(struct coa_tool *t, struct new_plan *p)
     p->port = (uint16_t)(PORT_FIRST + p->port % PORTS);
 }
 
-static int new_check(struct coa_tool *t, const char *path, struct mk_bytes text)
+static int new_check(struct coa_tool *t, struct new_plan *p, const char *path, struct mk_bytes text)
 {
     struct coa_organism_file f;
     struct mk_fault fault;
@@ -54,6 +56,8 @@ static int new_check(struct coa_tool *t, const char *path, struct mk_bytes text)
         return coa_tool_fail(t, MK_EMALFORMED, &fault);
     fits = f.service == &ledger_service && f.content != NULL && f.notes.committee.n == 0 &&
            ((const struct ledger_content *)f.content)->signers.n == 0;
+    if (f.notes.trust.rule == MK_TRUST_ALL)
+        p->trust = coa_choices_new_trust(&f.notes, MEMBERS);
     coa_organism_file_done(&f);
     return fits ? 0
                 : coa_tool_error(t, MK_EINVALID,
@@ -75,6 +79,7 @@ static int new_extend(struct coa_tool *t, struct new_plan *p, const char *path,
     if (body == NULL)
         return coa_tool_error(t, MK_EINVALID, "%s: a line must begin with [content]", path);
     coa_toml_loopback(&b, "committee", p->peers, MEMBERS, p->port);
+    mk_trust_put_toml(&b, &p->trust);
     mk_buf_printf(&b, "%.*s\nthreshold = %u\n", (int)(body - old), old, MEMBERS / 2 + 1);
     coa_toml_list(&b, "signers", p->signers, MEMBERS);
     mk_buf_put_str(&b, body + 1);
@@ -116,7 +121,7 @@ int ledger_command_new(struct coa_tool *t)
     if (status == 0 && (p.port == 0 || p.port > UINT16_MAX - MEMBERS))
         status = coa_tool_misuse(t, "--port: it and the next two must be ports");
     if (status == 0)
-        status = new_check(t, path, text);
+        status = new_check(t, &p, path, text);
     if (status == 0)
         status = new_extend(t, &p, path, text);
     if (status == 0) {

@@ -327,6 +327,7 @@ static int judge_run(struct speaker *s, struct agent_content content)
     searcher_folder_open(&f, s->tool, coa_tool_word_or(s->tool, "--dir", s->stem));
     if (!searcher_folder_has(&f, mk_arena_printf(a, "%s.toml", s->stem))) {
         content.speaks = (struct agent_streams){&speaks, 1};
+        f.open = COA_PUBLIC_READ; /* it exists to publish */
         searcher_folder_key(&f, &operator_, "operator.key");
         if (name == NULL)
             name = mk_arena_printf(a, "searcher-%.8s.%s", MK_HEX(&operator_.peer), s->stem);

@@ -8,6 +8,7 @@
 #include "toml_out.h"
 
 #include <mosaik/files.h>
+#include <mosaik/http_guard.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -174,6 +175,12 @@ static int new_complete(struct draft *d)
     d->content.model.weights = mk_id_of_text(d->settings.policy);
     if (status == 0)
         status = searcher_tool_share(t, &d->settings.share_bps);
+    if (status == 0 && f->out.error == 0 && f->open == COA_PUBLIC_UNSTATED &&
+        !mk_http_is_loopback(mk_str_of(f->listen)))
+        status = coa_tool_misuse(t,
+                                 "at %s, anybody could read the bot's bids and accounts; listen on "
+                                 "loopback, or make the bot with `searcher new --public`",
+                                 f->listen);
     if (f->out.error == 0)
         f->out.error = mk_validate(&searcher_settings_type, &d->settings, &f->fault);
     if (f->out.error == 0)
@@ -328,6 +335,7 @@ static int new_searcher(struct coa_tool *t, struct evm_txmgr *sender,
     int status;
 
     searcher_folder_open(&d.folder, t, coa_tool_word(t, "-o", 0));
+    d.folder.open = coa_tool_has(t, "--public") ? COA_PUBLIC_READ : COA_PUBLIC_UNSTATED;
     status = new_take_lattice(t, &d);
     if (status == 0 && first != NULL)
         status = new_take_node(t, &d);
@@ -396,6 +404,7 @@ static int new_candidate(struct coa_tool *t, struct searcher_home *h)
     int status = new_inherit_lattice(t, &d, h);
 
     searcher_folder_open(&d.folder, t, dir);
+    d.folder.open = h->organism.notes.choices.open; /* a successor needs the same ACL */
     for (size_t i = 0; i < MK_COUNT(paths); i++)
         new_make_absolute(t, paths[i], h->folder);
     d.settings.shadow = true;

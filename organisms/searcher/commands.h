@@ -47,6 +47,7 @@ struct searcher_folder {
     const char *listen; /* "host:port" */
     struct mk_fault fault;
     struct mk_opt_peer node; /* the key of a node that exists; else one is drawn */
+    enum coa_public open;    /* unstated: it can be founded only on loopback */
 };
 /** Takes the address from --listen, or draws one on loopback. */
 void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const char *dir);

@@ -71,6 +71,10 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
     coa_toml_head(&f->out.text, "organism", mk_str_of(name), &operator_->peer);
     coa_toml_put(&f->out.text, "committee = [\"%s@%s\"]\n", MK_HEX(&node.peer), f->listen);
     mk_key_done(&node);
+    if (f->open == COA_PUBLIC_READ)
+        coa_toml_publisher(&f->out.text, &operator_->peer);
+    else
+        coa_toml_public(&f->out.text, f->open);
     coa_toml_content(&f->out.text, service->type, &service->content, content);
     coa_disk_save(&f->out, 0, mk_arena_printf(&f->tool->arena, "%s.toml", stem));
     if (f->out.error == 0)

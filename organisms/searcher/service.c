@@ -157,6 +157,7 @@ static const char *const options[] = {
     "--successor: Who promotes an adopted candidate: operator (default), or the bot if adopted",
     "--name: The organism's name",
     "--listen: HOST:PORT to listen on",
+    "--public: Let anybody read the bot's bids and accounts; an address beyond loopback needs it",
     "--beside: Add the lattice to this bot, whose node then runs both",
     "--operator: The operator's key (default: the one in the bot's directory)",
     "--force: Promote the candidate although no experiment has adopted it",
@@ -173,7 +174,8 @@ static const struct coa_command commands[] = {
     {"searcher new",
      "FILE -o DIR --rpc URL --account ACCOUNT --wrapped ADDRESS [--pool ADDRESS...] [--share PART] "
      "[--policy POLICY] [--maker TOKEN] [--oracle FILE] [--pair PAIR] [--contract ADDRESS] [--loss "
-     "WEI] [--mission TEXT] [--successor WHO] [--name NAME] [--listen ADDRESS] [--beside NODE]",
+     "WEI] [--mission TEXT] [--successor WHO] [--name NAME] [--listen ADDRESS] [--public] "
+     "[--beside NODE]",
      "Create a bot for a lattice: its contract, keys and files.", "node, contract",
      searcher_command_new, options, true},
     {"searcher run", "NODE [--policy POLICY] [--http ADDRESS] [--log FORMAT]",

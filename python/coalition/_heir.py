@@ -167,7 +167,7 @@ class Heir:
 
     async def draw_keys(self, machine: Machine, plan: Json) -> Json:
         """For the plan: the candidate's operator, and its `acl` with the ids that follow from that."""
-        made = await machine.make_home(plan['name'], private=self.access.is_private)
+        made = await machine.make_home(plan['name'], private=self.access.lists_keys)
         found = re.search(r'^operator *= *"([0-9a-f]{64})"', made, re.M)
         if found is None or found[1] == self.own['operator']:
             raise Failed('the machine made no agent.toml with a new operator')

@@ -28,9 +28,11 @@ class Access:
     def __init__(self, home: pathlib.Path, acl: list[Json], has_moved: bool) -> None:
         kinds = [clause.get('require') for clause in acl if clause.get('require') != 'reputation']
         self.clauses, self.has_floor, self.is_private = acl, len(kinds) < len(acl), kinds == ['peers', 'readers']
-        if kinds and not self.is_private and not (self.has_floor and kinds == ['readers']):
+        # `agent new --public` lists only the agent's key.
+        self.lists_keys = self.is_private or (kinds == ['peers'] and sum(len(clause.get('peers', [])) for clause in acl) == 1)
+        if kinds and not self.lists_keys and not (self.has_floor and kinds == ['readers']):
             raise ValueError('live(): an agent with an `acl` cannot move, unless that has only a reputation floor, the '
-                             'clauses that `agent join` writes, or both; remove the other clauses or move.toml')
+                             'clauses that `agent join` or `agent new` writes, or both; remove the other clauses or move.toml')
         self.home, self.is_member = home, (home / _MEMBERSHIP).exists()
         self.key = home / 'move/reader.key' if kinds else None  # with which the agent reads its candidate
         # Those that the owner added. After a move, the predecessor's reader comes before them.
@@ -46,12 +48,12 @@ class Access:
 
     async def acl(self, made: str) -> Json:
         """For the plan of a move. made: the agent.toml that the machine wrote."""
-        if not self.is_private:
+        if not self.lists_keys:
             return {}
         found = re.search(r'^acl = .*?peers = \["([0-9a-f]{64})", "([0-9a-f]{64})"\]', made, re.M)
         if found is None:
             raise Failed('the machine made no agent.toml with an `acl`')
-        peers = [*found.groups(), (await self.reader())['reader'], *self.readers]
+        peers = [*found.groups(), (await self.reader())['reader'], *self.readers] if self.is_private else [found[1]]
         return {'acl': [{**clause, 'peers': peers} if 'peers' in clause else clause for clause in self.clauses]}
 
     def public_files(self) -> dict[str, bytes]:

@@ -7,6 +7,9 @@ import contextlib
 import http.client
 import json
 import os
+import shutil
+import tempfile
+import tomllib
 import urllib.parse
 from pathlib import Path
 from unittest import mock
@@ -28,6 +31,74 @@ def up(folder, file, *options):
 
 def files_in(folder):
     return {path: path.read_bytes() for path in Path(folder).rglob('*') if path.is_file()}
+
+
+def found_in_the_open(file, key):
+    """What a host with that key says when it founds the file at an address that others reach; None if it agrees."""
+    with tempfile.TemporaryDirectory() as home:
+        shutil.copy(key, f'{home}/node.key')
+        status, _, said = run('host', 'configure', file, '--dir', home, '--listen', '0.0.0.0:7700', '--found')
+    return ' '.join(said) if status else None
+
+
+def stated(path):
+    return tomllib.loads(Path(path).read_text())
+
+
+def new_states_choices(folder):
+    """the files of each `new` can be founded beyond loopback, or are refused until their owners choose"""
+    with contextlib.chdir(folder):
+        member, reader = 'seats/member-1.key', facts('key', 'new', 'reader.key')['peer']
+        chain = '--chain', 1, '--rpc', 'http://127.0.0.1:1', '--settlement', '0x' + '11' * 20, '--proposer', '0x' + '22' * 20
+        for name, options in ('unchosen', ()), ('open', ('--pool-readers', 'all')), ('closed', ('--pool-readers', reader)):
+            facts('lattice', 'new', name, *chain, *options, '-o', name)
+            facts('lattice', 'check', f'{name}/lattice.toml')
+            said = found_in_the_open(f'{name}/lattice.toml', f'{name}/{member}')
+            assert said is None if options else 'unseal: anybody could read' in said, said
+        access = {o: stated(f'closed/{o}.toml').get('public') for o in ('zipnet', 'offer', 'unseal', 'atelier', 'relay', 'tally')}
+        assert list(access.values()) == ['write', 'write', None, 'read', 'read', 'read'], access
+        assert reader in stated('closed/unseal.toml')['acl'][0]['peers'] and stated('closed/tally.toml')['trust'] == 'majority'
+
+        facts('broker', 'new', 'shop', '--model', 'toy.v1', '-o', 'broker')
+        for key in member, 'seats/worker-0.key':
+            assert (said := found_in_the_open('broker/coalition.toml', f'broker/{key}')) is None, said
+
+        for name, options, public in ('own', (), 'read'), ('anybody', ('--admit', 'all'), 'write'):
+            facts('bridge', 'new', '-o', name, *options)
+            with open(f'{name}/coalition.toml', 'a') as file:
+                file.write(f'committee = {stated(f"{name}/bridge.toml")["committee"]}\n')
+            assert stated(file.name)['compute']['public'] == public
+            assert (said := found_in_the_open(file.name, f'{name}/seats/bridge.key')) is None, said
+
+        facts('ledger', 'new', f'{ROOT}/organisms/ledger/example.toml', '-o', 'ledger')
+        assert stated('ledger/ledger.toml')['trust'] == 'majority'
+        assert 'anybody could read and write' in found_in_the_open('ledger/ledger.toml', f'ledger/{member}')
+
+        for name in 'public', 'private':
+            facts('agent', 'new', name, '-o', name, '--listen', '192.0.2.1:7700', f'--{name}')
+            assert (said := found_in_the_open(f'{name}/agent.toml', f'{name}/peer.key')) is None, said
+
+
+def new_asks_owners(folder):
+    """`new` writes nothing while the owners have a choice to make, and a gateway starts no agent whose file omits one"""
+    with contextlib.chdir(folder):
+        refused(2, '--hosts needs --pool-readers', 'lattice', 'new', 'mix', '--only', 'zipnet,unseal', '--hosts', 'a.deal', '-o', 'made')
+        refused(2, 'expected `all` alone', 'lattice', 'new', 'mix', '--only', 'zipnet,unseal', '--pool-readers', 'bob', '-o', 'made')
+        refused(2, 'add --public', 'agent', 'new', 'ann', '-o', 'made', '--listen', '192.0.2.1:7700')
+        assert not os.path.exists('made')
+        refused(2, '`--admit all`', 'bridge', 'new', '-o', 'shop', '--hidden')
+        assert not os.path.exists('shop/coalition.toml')
+
+        facts('lattice', 'new', 'dev', '--chain', 1, '--rpc', 'http://127.0.0.1:1', '--settlement', '0x' + '11' * 20, '--proposer', '0x' + '22' * 20, '-o', 'dev')
+        run('account', 'new', 'me.account')
+        refused(2, '`searcher new --public`', 'searcher', 'new', 'dev/lattice.toml', '--rpc', 'http://127.0.0.1:1', '--account', 'me.account',
+                '--wrapped', '0x' + '33' * 20, '--listen', '192.0.2.1:7700', '-o', 'bot')
+
+        peer = facts('agent', 'new', 'ann', '-o', 'ann')['peer']
+        write('ann', 'agent.toml', f'committee = ["{peer}@192.0.2.1:7700"]\n' + Path('ann/agent.toml').read_text())
+        write('.', 'empty.toml', 'schema_version = 1\ninstance_name = "empty"\n')
+        status, _, said = run('agent', 'do', 'ann', 'say', 'hello', '--file', 'empty.toml')
+        assert status != 0 and 'anybody could read and write' in ' '.join(said), said
 
 
 def new_spares_secrets(folder):
@@ -149,4 +220,4 @@ def prices(folder):
 
 
 if __name__ == '__main__':
-    frame.main(new_spares_secrets, outputs_spare_secrets, texts, board, tilde, hosts, prices)
+    frame.main(new_spares_secrets, new_states_choices, new_asks_owners, outputs_spare_secrets, texts, board, tilde, hosts, prices)

@@ -14,6 +14,8 @@
 #include "web/http.h"
 #include "web/retry.h"
 
+#include <mosaik/http_guard.h>
+
 #include <string.h>
 #include <unistd.h>
 
@@ -205,6 +207,11 @@ static int service_new(struct coa_tool *t)
     }
     plan.judges = judges;
     plan.closed = coa_tool_has(t, "--private");
+    plan.is_public = coa_tool_has(t, "--public");
+    if (plan.listen != NULL && !plan.closed && !plan.is_public &&
+        !mk_http_is_loopback(mk_str_of(plan.listen)))
+        return coa_tool_misuse(
+            t, "--listen: add --public if anybody may read the agent's streams, or else --private");
     plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
     status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
     made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
@@ -463,6 +470,7 @@ static const char *const new_help[] = {
     "--judge: The name or stable id of an organism whose questions the agent forecasts",
     "--listen: Where other machines read the agent's streams (default: any loopback port)",
     "--private: Let only the agent itself read its streams, as `agent join` does",
+    "--public: Let anybody read them; --listen beyond loopback needs this or --private",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
 #define HELP_ARTIFACT \
@@ -501,7 +509,7 @@ static const struct coa_command commands[] = {
      "url, token_file, peer, example", service_gateway, gateway_help, true},
     {"agent new",
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR] "
-     "[--private]",
+     "[--private | --public]",
      "Create an agent directory without joining a society.\n"
      "It contains the agent's keys, constitution and mandate.",
      "name, stable_id, peer", service_new, new_help, true},

@@ -7,6 +7,7 @@
 #include "compute/client.h"
 #include "toml_out.h"
 
+#include <internal/choices.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/reach.h>
 #include <mosaik/crypto.h>
@@ -96,6 +97,8 @@ static void home_put_constitution(struct mk_buf *out, const struct door_home_pla
         coa_toml_put(out, "committee = [\"%s@%s\"]\n", MK_HEX(&key->peer), plan->listen);
     if (plan->closed)
         home_put_acl(out, key);
+    else if (plan->is_public)
+        coa_toml_publisher(out, &key->peer);
     coa_toml_put(out, "\n# A change below begins a new deployment, with empty streams.");
     coa_toml_content(out, "agent", NULL, NULL);
     coa_toml_text(out, "mission", mk_str_of(plan->mission));
@@ -278,6 +281,17 @@ static const char *home_listen(const struct door *d)
     return committee->n == 0 ? LOOPBACK ":0" : NULL;
 }
 
+/* An agent's streams are not stored, so only its acts show that it has run with this file. */
+static int home_check_choices(struct door *d, const char *listen, struct mk_fault *reterr)
+{
+    const struct coa_chooser chooser = coa_chooser_of_organism(d->home.component->organism);
+
+    return door_path_exists(door_home_file(d, "acts.jsonl"))
+               ? 0
+               : coa_choices_check_new(&chooser, mk_str_of(door_home_file(d, "agent.toml")), listen,
+                                       reterr);
+}
+
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr)
 {
     struct door_home *h = &d->home;
@@ -293,7 +307,9 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     if (node.listen == NULL)
         return mk_fault(reterr, MK_EINVALID, "%s: the committee of agent.toml lacks peer.key",
                         h->path);
-    rv = mk_node_open(d->loop, &h->node, &node, reterr);
+    rv = home_check_choices(d, node.listen, reterr);
+    if (rv == 0)
+        rv = mk_node_open(d->loop, &h->node, &node, reterr);
     if (rv == MK_EINUSE)
         return mk_fault(reterr, rv,
                         "%s: this agent runs already; `coalition agent status` shows where",

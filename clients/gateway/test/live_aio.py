@@ -194,7 +194,7 @@ def triangle(bed):
 async def roster_of_three(bed):
     homes = [pathlib.Path(bed.home()) for _ in range(3)]
     committee = [f'{ask("key", "show", str(home / "peer.key"))["peer"]}@127.0.0.1:{free_port()}' for home in homes]
-    constitution = f'committee = {committee}\n' + (homes[0] / 'agent.toml').read_text()
+    constitution = f'committee = {committee}\ntrust = "all"\n' + (homes[0] / 'agent.toml').read_text()
     async with contextlib.AsyncExitStack() as stack:
         for home in homes:
             (home / 'agent.toml').write_text(constitution)

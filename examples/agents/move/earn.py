@@ -34,7 +34,7 @@ from tap import Missing, until  # noqa: E402
 RENTS = {'cheap': 100_000, 'dear': 120_000}  # micro-dollars for a grant, by provider
 DEPOSIT = 1_000_000  # the buyer's
 FIRST_TASKS = 8
-BOARD = 'schema_version = 1\nkind = "organism"\nname = "example.board"\nacl = []\ncommittee = ["{}"]\n[content]\ntype = "board"\n'
+BOARD = 'schema_version = 1\nkind = "organism"\nname = "example.board"\npublic = "write"\ncommittee = ["{}"]\n[content]\ntype = "board"\n'
 LIFE = f'''
 [life]
 window   = "1s"

@@ -32,7 +32,7 @@ instance_name  = "example.moving"
 
 [compute]
 instance     = "default"
-acl          = []
+public       = "write" # the lab has a network of its own
 clearing     = "lowest-rate"
 card_max_age = 120000
 committee    = ["{0}"]
@@ -99,7 +99,7 @@ class Lab(contextlib.ExitStack):
         """Makes the hub's key, and the judge's file weather.toml. Returns the hub's contact."""
         os.mkdir('hub')
         contact = output('coalition', 'host', 'init', address, '--dir', 'hub').strip()
-        Path('weather.toml').write_text(f'committee = ["{contact}"]\n' + (HERE.parent / 'prophet/weather.toml').read_text())
+        Path('weather.toml').write_text(f'committee = ["{contact}"]\npublic = "write"\n' + (HERE.parent / 'prophet/weather.toml').read_text())
         return contact
 
     def run_hub(self, file: str) -> None:

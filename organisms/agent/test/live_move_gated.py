@@ -27,6 +27,7 @@ from mosaik.reputation import Reputation
 POLICY = Path(__file__).resolve().with_name('gated_nomad.py')
 HEAD = 'schema_version = 1\nkind = "organism"\nname = "{}"\ncommittee = ["{}"]\n'
 REPUTATION = '''operator = "{}"
+public = "write"
 [content]
 type = "reputation"
 enrol = "open"

@@ -49,7 +49,7 @@ class Society(Bed):
     home = Path('bob')
 
     def describe(self, contact):
-        return super().describe(contact) + f'[chronicle]\ninstance = "default"\nacl = []\ncommittee = ["{contact}"]\n'
+        return super().describe(contact) + f'[chronicle]\ninstance = "default"\npublic = "write"\ncommittee = ["{contact}"]\n'
 
     def live(self):
         self.agent = self.start('bob.log', sys.executable, 'worker.py', 'bob', 'bob')

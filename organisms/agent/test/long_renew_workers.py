@@ -11,6 +11,7 @@ from pathlib import Path
 
 from live_bed import ask, checked, run
 from move_bed import main
+from service_bed import put_on_raft
 from tap import free_port, until
 from trial_bed import TrialBed
 
@@ -50,6 +51,7 @@ def configure(folder, name):
 
 def open_broker(bed):
     ask('broker', 'new', 'test', '-o', 'made', '--model', 'exec:false', '--name', 'capitals')
+    put_on_raft(*(f'made/{part}.toml' for part in ('zipnet', 'unseal', 'market', 'broker')))
     for file in Path('made').glob('*.toml'):
         file.write_text(file.read_text().replace('@127.0.0.1:', f'@{HUB}:'))
     for role in 'zipnet', 'unseal', 'broker', 'market', *WORKERS:

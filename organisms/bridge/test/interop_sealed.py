@@ -93,7 +93,7 @@ class Shop(Site):
         peer = ask('seal', 'derive', '--signer', self.signer.file, '--label', 'node', '--key', self.given / 'host.key',
                    '--attest', twin + '/attest.toml', *WAIT)['peer']
         committee, bridge = toml_lines(committee=[f'{peer}@127.0.0.1:{self.port}']), self.home / 'bridge.toml'
-        self.feed = self.feed_file(keys=committee + toml_lines(acl=[dict(require='peer-tdx', **self.genuine.pins)]))
+        self.feed = self.feed_file(keys=committee + toml_lines(public='write', acl=[dict(require='peer-tdx', **self.genuine.pins)]))
         bridge.write_text(re.sub(r'(?m)^committee = .*\n', committee, bridge.read_text()))
         shutil.copy(bridge, self.given)
         return self.enter_context(Guest(image, emulator=self.emulator, input=self.given, forward=[self.port]))

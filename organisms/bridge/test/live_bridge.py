@@ -100,7 +100,6 @@ def files(m):
         secret.chmod(0o600)
     assert run('bridge', 'new', '-o', m.home)[0] == 1
     assert ask('bridge', 'new', '-o', m.folder / 'blank')['stalls'][0]['region'] == 'home'
-    assert 'empty `acl`' in run('bridge', 'new', '-o', m.folder / 'open')[2]
     joined = example(m.folder, 'atlas')
     ask('bridge', 'new', '-o', m.folder / 'joining', '--join', joined)
     assert re.search(r'module = "(\w+)"', (m.folder / 'joining/bridge.toml').read_text())[1] in run('freeze', joined, '--json')[1]

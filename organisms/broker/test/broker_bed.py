@@ -9,7 +9,7 @@ from pathlib import Path
 from live_bed import PROGRAM, ask, run
 from tap import note, until
 from door_bed import Door, Running
-from service_bed import stored_bytes
+from service_bed import put_on_raft, stored_bytes
 
 PATIENCE = 280
 SECRET = 'yellow books'  # in every prompt, also in those of `broker smoke`
@@ -37,6 +37,7 @@ class Broker(Running):
             script = shutil.copy(Path(__file__).with_name('model.sh'), self.made)
             options += ('--model', FAULTY, '--name', 'capitals', '--file', script)
         made = ask('broker', 'new', 'test', '-o', self.made, *options)
+        put_on_raft(*(self.made / f'{part}.toml' for part in ('zipnet', 'unseal', 'market', 'broker')))
         for i in range(3 * faulty):
             edit(self.made / f'worker-{i}.settings.toml', FAULTY, f'{FAULTY} {i}')
         self.model, self.operator = made['model'], self.made / 'seats/operator-1.key'

@@ -31,6 +31,7 @@ def start(h):
     said = h.must('north', 'broker', 'new', h.name, *options, '--workers', *contacts, '-o', h.name)
     made, h.file = h.folder / 'north' / h.name, f'{h.name}/coalition.toml'
     assert all(tomllib.loads((made / f'{part}.toml').read_text())['trust'] == 'majority' for part in ('broker', 'market', 'zipnet', 'unseal'))
+    assert tomllib.loads((made / 'broker.toml').read_text())['quorum'] == 'two-thirds'
     assert not [*made.rglob('*.seat'), *made.rglob('*.key')]
     h.send('north', h.name, *h.port)
     for secrets, who in re.findall(r'(?m)^  (\S+) to (\w+)=', said):

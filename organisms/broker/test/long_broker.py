@@ -33,7 +33,7 @@ def attested(folder):
     def in_guests(made):
         mr_td = ask('emulator', f'{folder}/emulator')['mr_td']
         for i in range(len(WORKERS)):
-            edit(made / f'worker-{i}.toml', r'\A', f'acl = [{{ require = "tdx", mr_td = "{mr_td}" }}]\n')
+            edit(made / f'worker-{i}.toml', r'^acl = .*', f'acl = [{{ require = "tdx", mr_td = "{mr_td}" }}]')
         edit(made / 'coalition.toml', r'^content_hash.*\n', '')
         return '--tdx-emulator', f'{folder}/emulator'
 
@@ -47,7 +47,7 @@ def attested_client(folder):
     def in_guests(made):
         mr_td = ask('emulator', f'{folder}/emulator')['mr_td']
         for i in range(len(WORKERS)):
-            edit(made / f'worker-{i}.toml', r'\A', f'acl = [{{ require = "peer-tdx", mr_td = "{mr_td}" }}]\n')
+            edit(made / f'worker-{i}.toml', r'^acl = .*', f'acl = [{{ require = "peer-tdx", mr_td = "{mr_td}" }}]')
         edit(made / 'coalition.toml', r'^content_hash.*\n', '')
         return '--tdx-emulator', f'{folder}/emulator'
 

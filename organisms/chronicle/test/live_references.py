@@ -38,7 +38,7 @@ class Bed(contextlib.ExitStack):
             operator=facts('key', 'new', 'operator.key', cwd=folder)['peer'],
             lattice=[dict(name='east', stable_id=run('stable-id', 'east')[1].split()[0])],
             organism=[dict(role='book', stable_id=self.stable_id, operator=self.owner)],
-            atlas={**module, 'trust': 'majority'}, chronicle=module))
+            atlas={**module, 'trust': 'majority'}, chronicle={**module, 'trust': 'all'}))
 
     def deploy(self, version, acl):
         """Runs the member with that ACL, under a Deployment of that version."""

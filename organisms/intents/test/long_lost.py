@@ -8,7 +8,7 @@ from pathlib import Path
 
 from live_bed import ROOT, ask, run
 from node_bed import subfolder
-from service_bed import Running
+from service_bed import Running, on_raft
 from tap import Missing, play, skip_all, until
 from trial import PATIENCE, SlotLost, Trial, retried, slot_seconds
 
@@ -19,7 +19,7 @@ class Routed(contextlib.ExitStack):
     def open(self):
         folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='coalition-legs-')))
         for name in 'superchain', 'superchain.intents', 'price-feed':
-            (folder / f'{name}.toml').write_text(Path(ROOT, 'examples', f'{name}.toml').read_text().split('[atlas]')[0])
+            (folder / f'{name}.toml').write_text(on_raft(Path(ROOT, 'examples', f'{name}.toml').read_text().split('[atlas]')[0]))
         self.router = str(folder / 'superchain.intents.toml')
         self.trial = t = self.enter_context(Trial(str(folder), '--slot', f'{slot_seconds(2)}s', '--router', self.router, name=BASE, chain_id=8453))
         self.account = folder / 'user.account'

@@ -70,7 +70,7 @@ def restrict(t, mr_td):
         if organism == 'unseal':
             acl += f', {{ require = "peers", peers = {json.dumps(members)} }}, {{ require = "readers" }}'
         path = Path(t.dir, organism + '.toml')
-        path.write_text(f'acl = [{acl}]\n' + path.read_text())
+        path.write_text(f'acl = [{acl}]\n' + re.sub(r'(?m)^(acl|public) = .*\n', '', path.read_text()))
     t.edit('tally')
 
 

@@ -45,7 +45,7 @@ def check_forgeries(h, options):
     deal.write_text(honest)
     h.create(*options)
     h.must('north', 'lattice', 'new', h.name, '--only', 'zipnet,unseal', '-o', 'alone')
-    for organism, key, pattern in (('zipnet', 'servers', r'dh = "\w+"'), ('unseal', 'key', r'(?m)^key = .*'), ('unseal', 'trust', 'trust = .*')):
+    for organism, key, pattern in (('zipnet', 'servers', r'dh = "\w+"'), ('unseal', 'key', r'(?m)^key = .*'), ('unseal', 'trust', 'trust = .*\nquorum = .*')):
         path = Path(h.folder, 'south', h.name, f'{organism}.toml')
         honest, own = path.read_text(), re.search(pattern, Path(h.folder, 'north', 'alone', path.name).read_text())
         path.write_text(re.sub(pattern, own[0] if own else '', honest, count=1))
@@ -65,7 +65,7 @@ def contract():
         def create():
             shutil.rmtree(Path(folder, 'north', 'dev'), ignore_errors=True)
             with chain.deploying():
-                h.create(*options, *h.prepare())
+                h.create(*options, '--pool-readers', 'all', *h.prepare())
             return {name: Path(folder, 'south', 'dev', name).read_text() for name in ('deals.toml', 'tally.toml')}
 
         other, honest = create(), create()
@@ -87,7 +87,7 @@ def payer():
         h.prepare()
         h.must('north', 'key', 'new', 'copy.key')
         path = Path(folder, 'north', 'atelier.toml')
-        plain = path.read_text()
+        plain = path.read_text().replace('trust = "majority"\n', '')
         paying = re.sub(r'(?m)^payer = .*\n', '', plain).replace('type = "atelier"', 'type = "atelier"\npayer = true')
         for text, warns in (paying, False), ('trust = "majority"\n' + plain, False), ('trust = "majority"\n' + paying, True):
             path.write_text(text)
@@ -124,7 +124,7 @@ def move_aggregator(h):
 def seats():
     """forged files and changes that would stop the rounds are refused, a missing server is reported, and a seat moves twice"""
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, LatticeHosts(folder, 'mix') as h:
-        check_forgeries(h, ('--only', 'zipnet,unseal', '--preset', 'trials', '--slot', f'{slot_seconds(2)}s', *h.prepare()))
+        check_forgeries(h, ('--only', 'zipnet,unseal', '--preset', 'trials', '--slot', f'{slot_seconds(2)}s', '--pool-readers', 'all', *h.prepare()))
         h.found()
         check_secrets(h)
         assert f'"{h.address(AGGREGATOR)}"' in Path(folder, AGGREGATOR, 'node', 'node.toml').read_text()

@@ -16,7 +16,7 @@ import mosaik
 from evm_bed import ETHER
 from live_bed import ROOT, ask, checked
 from mosaik.intents import Intents, order_of
-from service_bed import Running, example
+from service_bed import Running, example, put_on_raft
 from tap import PATIENCE, play, until
 from trial import Trial, fresh_address, retried, slot_seconds
 
@@ -27,6 +27,7 @@ def superchain(folder):
     """The example and the two organisms, as they are shipped."""
     shutil.copy(Path(ROOT, 'examples/price-feed.toml'), folder)
     file = shutil.copy(Path(ROOT, 'examples/superchain.toml'), folder)
+    put_on_raft(file)
     return Running(folder, file, '--http', '--with', example(folder, 'intents'), '--with', example(folder, 'ledger'))
 
 

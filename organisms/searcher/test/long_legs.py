@@ -10,7 +10,7 @@ from pathlib import Path
 
 from live_bed import ROOT, ask
 from market_bed import LEVEL, PATIENCE, Market, SlotLost, retried
-from service_bed import Running
+from service_bed import Running, put_on_raft
 from tap import play
 
 EXAMPLES = Path(ROOT, 'examples')
@@ -21,6 +21,7 @@ class RoutedMarket(Market):
     def start_lattice(self):
         for name in 'superchain.toml', ROUTER, 'price-feed.toml':
             shutil.copy(EXAMPLES / name, self.folder)
+            put_on_raft(Path(self.folder, name))
         self.up = self.enter_context(Running(self.folder, Path(self.folder, 'superchain.toml'), '--http'))
         self.lattice = self.trial.file = f'{self.up.dir}/lattice-3.toml'
         self.trial.watch(self.up)

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <coalition/changes.h>
+#include <internal/choices.h>
 #include <mosaik/clock.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
@@ -29,6 +30,22 @@ static int keys_report(const struct signer_session *s, int status)
     return status;
 }
 
+/* The next generation is a new committee, whose file must state its trust, and from its founding.
+ */
+static int keys_state_trust(struct mk_buf *io_text, const struct coa_notes *n,
+                            struct mk_fault *reterr)
+{
+    const struct mk_tolerance stated = mk_tolerance_of(n->trust.rule, n->committee.n);
+    int rv = n->trust.since > 1 ? coa_text_set(io_text, "trust_since", "1", reterr) : 0;
+
+    if (rv != 0 || coa_choices_check_trust(&n->choices, &stated, NULL) == 0)
+        return rv;
+    rv = coa_text_set(io_text, "trust", "\"majority\"", reterr);
+    if (rv == 0 && coa_choices_new_trust(n, n->committee.n).rule == MK_TRUST_TWO_THIRDS)
+        rv = coa_text_set(io_text, "quorum", "\"two-thirds\"", reterr);
+    return rv;
+}
+
 /* Writes the session's file to `path` with this key and generation, and with that TOML list as
  * its committee unless it is NULL. The user's comments stay. */
 static int keys_write_as(const struct signer_session *s, const char *path, struct mk_bytes key,
@@ -51,6 +68,8 @@ static int keys_write_as(const struct signer_session *s, const char *path, struc
         rv = coa_text_set(&text, "committee", committee, &fault);
     if (rv == 0)
         rv = signer_file_read(&file, &checked, path, mk_buf_bytes(&text), &fault);
+    if (rv == 0 && generation != s->key.content.generation)
+        rv = keys_state_trust(&text, &file.notes, &fault);
     coa_organism_file_done(&file);
     if (rv == 0)
         return coa_tool_write(s->tool, path, false, mk_arena_keep_bytes(a, &text));

@@ -47,7 +47,7 @@ def guest(folder):
         assert run('emulator', twin, *(w for k, v in image.pins.items() for w in ('--' + k.replace('_', '-'), v)))[0] == 0
         peer = facts('seal', 'derive', '--signer', signer.file, '--label', 'node', '--key', given + '/host.key',
                      '--attest', twin + '/attest.toml', *WAIT)['peer']
-        vault = signer_file(given, 'vault', 'frost-schnorr-ed25519', 1, 1, toml_lines(committee=[f'{peer}@127.0.0.1:{port}']))
+        vault = signer_file(given, 'vault', 'frost-schnorr-ed25519', 1, 1, toml_lines(public='write', committee=[f'{peer}@127.0.0.1:{port}']))
 
         with Guest(image, emulator=emulator, input=given, forward=[port]) as booted:
             assert booted.wait_for('opened ').strip() == token, booted.output

@@ -26,8 +26,7 @@ OTHER_HEAD = '0x' + '77' * 32
 def compose(name, content, contacts, head=''):
     Path('draft.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{head}[content]\ntype = "signer"\n'
                                   f'committee_size = 4\n{content}')
-    must('compose', 'organism', name, 'draft.toml', *OPERATOR, '--quorum', 'two-thirds', '--hosts', *contacts,
-         '-o', f'{name}.toml')
+    must('compose', 'organism', name, 'draft.toml', *OPERATOR, '--public', '--hosts', *contacts, '-o', f'{name}.toml')
 
 
 @contextlib.contextmanager
@@ -48,7 +47,7 @@ def owners(folder, content, coalition, writers=''):
             file = shutil.copy('vault.toml', 'keyless.toml')
             if coalition:
                 file = 'quay.toml'
-                must('compose', 'coalition', 'quay', 'keyless.toml', '--module', 'atlas', *OPERATOR, '--quorum', 'two-thirds',
+                must('compose', 'coalition', 'quay', 'keyless.toml', '--module', 'atlas', *OPERATOR,
                      '--hosts', *hosts.contacts, '-o', file)
             for host in FIRST:
                 must('host', 'configure', file, '--found', *hosts.place(host))

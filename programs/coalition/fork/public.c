@@ -10,6 +10,7 @@
 
 #include <coalition/report.h>
 #include <internal/calls.h>
+#include <internal/choices.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
 
@@ -268,9 +269,36 @@ static struct mk_bytes public_module_content(struct fork *f, struct fork_part *p
     return old.encoded;
 }
 
+/* The new node founds its modules and its issuer, so their tables must state their access. Where
+ * the original admitted anybody without saying so, only the fork's host and operator write. */
+static void public_state_access(struct fork *f, struct mk_acl_composition *io_acl,
+                                struct coa_notes *io_notes, bool is_issuer)
+{
+    struct coa_contact host = {f->key.peer, .address = mk_str_of(f->contact)};
+    const struct coa_notes notes = {.committee = {&host, 1}, .choices = io_notes->choices};
+    const struct coa_chooser chooser = {&notes, io_acl, .is_issuer = is_issuer};
+
+    if (coa_choices_are_local(&chooser, f->listen))
+        return;
+    if (coa_choices_check_writers(&chooser, NULL) != 0) {
+        const size_t n = io_acl->clauses.n;
+        struct mk_acl_clause *v = mk_arena_take(&f->arena, (n + 1) * sizeof *v);
+
+        v[0] = (struct mk_acl_clause){mk_acl_clause_PeerList};
+        public_admit(f, &v[0].u.peer_list.peers, &f->key.peer);
+        public_admit(f, &v[0].u.peer_list.peers, &f->operator_);
+        for (size_t i = 0; i < n; i++)
+            v[i + 1] = io_acl->clauses.v[i];
+        *io_acl = (struct mk_acl_composition){{v, n + 1}};
+    }
+    if (coa_choices_check_readers(&chooser, NULL) != 0)
+        io_notes->choices.open = COA_PUBLIC_READ;
+}
+
 /** The body of a forked module, as the struct of its kind; NULL if the fork leaves it out. */
 static const void *public_module(struct fork *f, const struct fork_coalition *c,
-                                 enum coa_module_kind kind)
+                                 enum coa_module_kind kind,
+                                 struct coa_notes io_notes[COA_MODULE_KINDS])
 {
     struct fork_part *p = fork_chosen(f, &c->ids.modules[kind].module_root);
     struct coa_module_config body;
@@ -280,6 +308,7 @@ static const void *public_module(struct fork *f, const struct fork_coalition *c,
     body = *coa_module_body(&c->file.config, kind);
     body.content = public_module_content(f, p);
     body.acl = public_acl(f, &body.acl);
+    public_state_access(f, &body.acl, &io_notes[kind], false);
     return mk_arena_copy(&f->arena, &body, sizeof body);
 }
 
@@ -344,11 +373,11 @@ static void public_emit_coalition(struct fork *f, const struct fork_coalition *c
     d.config.instance_name = public_rename(f, d.config.instance_name);
     d.notes.publish = (struct coa_publish){.notes = public_statement(f, c)};
     public_draft_members(f, c, &d);
-    d.config.atlas = public_module(f, c, COA_ATLAS);
-    d.config.almanac = public_module(f, c, COA_ALMANAC);
-    d.config.chronicle = public_module(f, c, COA_CHRONICLE);
-    d.config.compute = public_module(f, c, COA_COMPUTE);
-    d.config.randomness = public_module(f, c, COA_RANDOMNESS);
+    d.config.atlas = public_module(f, c, COA_ATLAS, d.notes.modules);
+    d.config.almanac = public_module(f, c, COA_ALMANAC, d.notes.modules);
+    d.config.chronicle = public_module(f, c, COA_CHRONICLE, d.notes.modules);
+    d.config.compute = public_module(f, c, COA_COMPUTE, d.notes.modules);
+    d.config.randomness = public_module(f, c, COA_RANDOMNESS, d.notes.modules);
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         d.emit.modules[kind] = own;
         d.notes.modules[kind] = public_own_notes(d.notes.modules[kind]);
@@ -356,6 +385,7 @@ static void public_emit_coalition(struct fork *f, const struct fork_coalition *c
     if (d.config.ticket_issuer != NULL) {
         issuer = *d.config.ticket_issuer;
         issuer.acl = public_acl(f, &issuer.acl);
+        public_state_access(f, &issuer.acl, &d.notes.issuer, true);
         d.config.ticket_issuer = &issuer;
         d.emit.issuer = own;
     }
