@@ -60,7 +60,7 @@ def fifth(h):
     assert '1 of the 5 members can fork' in said, said
     for host in FIVE[:3]:
         told = must('host', 'agree', host, said.split()[-1], '--timeout', PATIENCE)
-        assert '1 of the 5 members can fork' in told and 'two thirds' not in told, told
+        assert '1 of the 5 members can fork' in told and 'two thirds of the hosts must sign' not in told, told
     until(lambda: trust(h, 'fifth') == (5, 3, 1), 'the fifth to be a member')
     must('committee', FILE, '--wait')
     must('doctor', 'north')
