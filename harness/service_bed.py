@@ -108,7 +108,7 @@ def organism(folder, name, service, content='', keys=''):
     """Writes NAME.toml, with these lines in [content] and these keys before it; returns its path.
 
     It is on Raft, unless the keys state a trust."""
-    keys = keys if re.search(r'(?m)^trust *=', keys) else ALL + keys
+    keys = keys if re.search(r'(?m)^trust *=', keys) else (ALL + keys).removesuffix('\n')
     return write(folder, name + '.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{keys}\n'
                                          f'[content]\ntype = "{service}"\n{content}\n')
 
