@@ -11,6 +11,7 @@ from decimal import Decimal
 from enum import Enum
 from typing import Annotated
 
+from coalition import crypto
 from coalition.organism import Closed, Index, Map, On, Organism, OwnKey, Peer, Places, Refusal, command, query, u32
 
 Money = Annotated[Decimal, Places(2)]
@@ -53,6 +54,12 @@ class Statement:
     balance: Money
 
 
+@dataclass(frozen=True)
+class KeyChange:
+    """What a new key signs. The ACL does not admit it yet, so it cannot consent with a command."""
+    old: Peer
+
+
 class Bank(Organism):
     content: Content
     users: Annotated[Map[Peer, User], OwnKey]  # the ACL admits these keys
@@ -93,9 +100,11 @@ class Bank(Organism):
         return self.balances[self.sender]
 
     @command
-    def change_key(self, key: Peer) -> None:
-        """Any user moves to another key, and the ACL stops admitting the old one."""
+    def change_key(self, key: Peer, consent: bytes) -> None:
+        """Any user moves to another key that has signed a KeyChange, and the ACL stops admitting the old one."""
         user = self.user(self.sender, *Role)
+        if not crypto.verify(key, self.deployment, KeyChange(self.sender), consent):
+            raise Refusal('consent: the new key has not signed this change')
         self.check_is_new(key)
         del self.users[self.sender]
         self.users[key] = user

@@ -1,13 +1,17 @@
-"""examples/permits.py and examples/auction.py, before and after their upgrade, on one replica in this process."""
+"""The examples that verify signatures or have an upgrade, on one replica in this process."""
+import re
 import sys
 import unittest
 from dataclasses import dataclass, replace
+from decimal import Decimal
 from pathlib import Path
 
 from coalition import crypto
-from coalition.organism import Peer, Refusal, Replica, u64
+from coalition.organism import Map, Organism, Peer, Refusal, Replica, command, u64
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / 'examples'))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / 'examples'))
+import bank
 import permits
 from auction import Auction, Bid, Lot, Phase
 
@@ -22,6 +26,41 @@ class Permit:
     spender: Peer
     amount: u64
     nonce: u64
+
+
+class KeyChanges(unittest.TestCase):
+    def check(self, replica, change):
+        """Alice and Bob are enrolled."""
+        alice, new = replica.client('alice'), Replica.peer('new')
+
+        def consent(signer, old=ALICE, deployment=alice.deployment):
+            return crypto.sign(Replica.key(signer), deployment, change(old))
+        for key, wrong in ((new, b''), (new, consent('alice')), (new, consent('new', old=BOB)), (new, consent('new', deployment=bytes(32))),
+                           (Replica.peer('mistyped'), consent('new')), (BOB, consent('alice'))):
+            self.assertRaisesRegex(Refusal, 'has not signed', alice.change_key, key, wrong)
+        for name in 'alice', 'bob':
+            self.assertRaisesRegex(Refusal, 'enrolled already', alice.change_key, Replica.peer(name), consent(name))
+        before = alice.users[ALICE]
+        alice.change_key(new, consent('new'))
+        self.assertEqual((alice.users[new], ALICE in alice.users, BOB in alice.users), (before, False, True))
+
+    def test_the_bank_needs_the_consent_of_the_new_key(self):
+        replica = Replica(bank.Bank, content=bank.Content((Replica.peer('clerk'),), Replica.peer('auditor')))
+        clerk = replica.client('clerk')
+        clerk.enrol(ALICE, 1, 'Alice')
+        clerk.enrol(BOB, 2, 'Bob')
+        clerk.deposit(1, Decimal(100))
+        self.check(replica, bank.KeyChange)
+        self.assertEqual(clerk.balances[Replica.peer('new')], 100)
+
+    def test_so_does_the_club_of_the_guide(self):
+        source, = re.findall(r'(?s)```python\n(.*?)```', Path(ROOT, 'docs/how-to/writers.md').read_text(encoding='utf-8'))
+        names = {'__name__': __name__, 'crypto': crypto, **{x.__name__: x for x in (dataclass, Map, Organism, Refusal, command)}, 'Peer': Peer}
+        exec(source, names)  # noqa: S102
+        replica = Replica(names['Club'])
+        replica.client('operator').enrol(ALICE, 'Alice')
+        replica.client('operator').enrol(BOB, 'Bob')
+        self.check(replica, names['KeyChange'])
 
 
 class Permits(unittest.TestCase):

@@ -12,6 +12,16 @@ from program import ROOT
 from tap import note
 
 EXAMPLE = Path(ROOT, 'examples/bank.py')
+CONSENT = '''
+import dataclasses, sys
+from coalition import Agent, crypto, read_key
+from coalition.organism import Peer
+
+site, key, old = sys.argv[1:]
+with Agent() as agent:
+    deployment = agent.bind_file(site, 'bank').wait(60).deployment
+print(crypto.sign(read_key(key), deployment, dataclasses.make_dataclass('KeyChange', [('old', Peer)], frozen=True)(old)).hex())
+'''
 
 
 def bank_opens(ops: Operators) -> None:
@@ -43,7 +53,10 @@ def customer_changes_key(ops: Operators) -> None:
     person = ops.random.choice(people.customers)
     old, = person.devices
     person.devices = [people.new_device(person.account, type(old))]
-    people.command(old, 'change_key', key=person.devices[0].peer)
+    new, = person.devices
+    consent = people.machine.run('python3', '-c', CONSENT, people.handshake, new.key, old.peer)
+    assert consent.status == 0, consent
+    people.command(old, 'change_key', key=new.peer, consent=consent.out.strip())
     people.check_refused(old)
     person.former.append(old)
     old.close()
