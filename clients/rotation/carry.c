@@ -13,18 +13,48 @@
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
-#define CARRY_UNFIT "its content or its surfaces change, so the old state would not fit"
+#define CARRY_BESIDE "undo that, or run the new one beside it under another name"
+#define CARRY_UNFIT \
+    "its content or its surfaces change, so the old state would not fit; " CARRY_BESIDE
 
 /* --- the plan --------------------------------------------------------------------------------- */
 
-static bool carry_same_surfaces(const struct coa_surfaces *a, const struct coa_surfaces *b)
+static bool carry_is_authored(const struct coa_organism_file *f)
 {
-    bool same = a->n == b->n;
+    return f->published != NULL || organism_of(f->service) != NULL;
+}
 
-    for (size_t i = 0; same && i < a->n; i++)
-        same = mk_str_eq(a->v[i].kind, b->v[i].kind) && mk_str_eq(a->v[i].name, b->v[i].name) &&
-               mk_str_eq(a->v[i].layout, b->v[i].layout);
+static bool carry_same_surfaces(const struct coa_surface *a, const struct coa_surface *b, size_t n)
+{
+    bool same = true;
+
+    for (size_t i = 0; same && i < n; i++)
+        same = mk_str_eq(a[i].kind, b[i].kind) && mk_str_eq(a[i].name, b[i].name) &&
+               mk_str_eq(a[i].layout, b[i].layout);
     return same;
+}
+
+/* The others follow: a module's code map, and then those that the file declares. */
+static size_t carry_count_own_surfaces(const struct coa_organism_file *f)
+{
+    return mk_sub_sat(f->surfaces.n - f->n_declared, coa_code_of(NULL, f->config.content));
+}
+
+/* A file lists the surfaces of the program that composed it, and a revision appends to them. The
+ * members run both deployments with the same rules, and compare them (state/adoption.h). */
+static bool carry_surfaces_fit(const struct rotation *r, const struct coa_organism_file *old,
+                               const struct coa_organism_file *new)
+{
+    const size_t had = carry_count_own_surfaces(old), has = carry_count_own_surfaces(new);
+    const bool may_be_revised =
+        r->keeps >= ROTATION_KEEPS_REVISED && carry_is_authored(old) && carry_is_authored(new);
+
+    return (had == has || may_be_revised) && old->n_declared == new->n_declared &&
+           carry_same_surfaces(old->surfaces.v, new->surfaces.v, mk_min(had, has)) &&
+           (old->n_declared == 0 ||
+            carry_same_surfaces(&old->surfaces.v[old->surfaces.n - old->n_declared],
+                                &new->surfaces.v[new->surfaces.n - new->n_declared],
+                                old->n_declared));
 }
 
 static bool carry_changes_module(const struct coa_organism_file *old,
@@ -82,9 +112,8 @@ json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side
  * and each makes the plan of a proposal again. */
 static bool carry_ignores_content(const struct coa_organism_file *f, const json_t *content)
 {
-    return (f->published != NULL || organism_of(f->service) != NULL) &&
-           f->config.organisms.n + f->config.lattices.n == 0 && !web_has(content, "members") &&
-           !web_has(content, "enrol");
+    return carry_is_authored(f) && f->config.organisms.n + f->config.lattices.n == 0 &&
+           !web_has(content, "members") && !web_has(content, "enrol");
 }
 
 static const char *carry_content_obstacle(struct rotation *r, const struct coa_change *c)
@@ -102,20 +131,20 @@ static const char *carry_content_obstacle(struct rotation *r, const struct coa_c
     json_decref(is);
     if (!fits)
         return CARRY_UNFIT;
-    return r->keeps_changed ? NULL
-                            : "its content changes, which needs both --propose and --keep-state";
+    return r->keeps >= ROTATION_KEEPS_CHANGED
+               ? NULL
+               : "only a proposal carries it to other settings; add --propose";
 }
 
 /* The members compare the rest of the two definitions before the marker (state/adoption.h). */
-static const char *carry_module_obstacle(const struct coa_organism_file *native,
+static const char *carry_module_obstacle(const struct rotation *r,
+                                         const struct coa_organism_file *native,
                                          const struct coa_organism_file *module)
 {
-    struct coa_surfaces own = module->surfaces;
     struct coa_code code = {0};
 
     (void)coa_code_of(&code, module->config.content);
-    own.n = mk_sub_sat(own.n, 1); /* the code map */
-    if (!carry_same_surfaces(&native->surfaces, &own))
+    if (!carry_surfaces_fit(r, native, module))
         return "the module has other maps or streams than the native program; build it from the "
                "same source";
     if (!mk_bytes_eq(native->config.content, code.fields))
@@ -130,25 +159,22 @@ const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change 
                                    *new = c->after->component.organism;
 
     if (!coa_change_stays(c))
-        return "its stable id changes, which makes it another organism";
+        return "its stable id changes, which makes it another organism; undo that, or add the new "
+               "one beside it with --add";
     if (old == NULL || new == NULL)
-        return "both of its own files must be at hand (`config`)";
+        return "both of its own files must be at hand; name them with `config`";
     if (carry_changes_module(old, new))
-        return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data";
+        return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data. "
+               "To change settings after an upgrade, give a node's directory as OLD, and --propose";
     if (rotation_becomes_module(c))
-        return carry_module_obstacle(old, new);
-    if (!carry_same_surfaces(&old->surfaces, &new->surfaces))
+        return carry_module_obstacle(r, old, new);
+    if (!carry_surfaces_fit(r, old, new))
         return CARRY_UNFIT;
     if (new->service != NULL && (new->service->signs != NULL || new->service->succeeds_itself))
-        return "its members hold keys or sign records that are bound to the deployment";
+        return "its members hold keys or sign records that are bound to the deployment; its page "
+               "in `coalition services` says how to replace it";
     return mk_bytes_eq(old->config.content, new->config.content) ? NULL
                                                                  : carry_content_obstacle(r, c);
-}
-
-int rotation_plan_keeping_changed(struct rotation *r)
-{
-    r->keeps = r->keeps_changed = true;
-    return rotation_plan(r);
 }
 
 static int carry_check_trust(struct rotation *r, const struct coa_change *c)
@@ -167,19 +193,11 @@ static int carry_check_trust(struct rotation *r, const struct coa_change *c)
 int rotation_plan_carry(struct rotation *r, struct rotation_move *m)
 {
     const struct coa_change *c = &m->change;
-    const char *obstacle;
 
-    if (!r->keeps || !m->starts || c->before == NULL || c->after->component.is_module)
+    if (!m->starts || !m->ends || c->after->component.is_module ||
+        r->keeps < (rotation_becomes_module(c) ? ROTATION_KEEPS_REVISED : ROTATION_KEEPS_SAME))
         return 0;
-    if (rotation_becomes_module(c) && !r->keeps_changed && r->o->state != ROTATION_STATE_KEEP)
-        return 0; /* other code gets the data only on request */
-    obstacle = rotation_carry_obstacle(r, c);
-    m->carries = obstacle == NULL && m->ends;
-    if (obstacle != NULL && r->o->state == ROTATION_STATE_KEEP)
-        return mk_fault(r->fault, MK_EREFUSED,
-                        "--keep-state: the state of %s cannot be kept: %s; give --empty to start "
-                        "it without its data",
-                        c->after->ref.role.p, obstacle);
+    m->carries = rotation_carry_obstacle(r, c) == NULL;
     return m->carries ? carry_check_trust(r, c) : 0;
 }
 
@@ -210,7 +228,22 @@ static const struct mk_component_status *carry_status_at(const struct rotation_v
     return c != NULL ? c : &mk_no_component;
 }
 
-static const char *carry_old_lacks(const struct mk_component_status *old,
+/* The time makes it differ from the placeholders of earlier files. */
+static const char *carry_advise_placeholder(struct rotation *r)
+{
+    const uint64_t now_ms = mk_wall_ms(r->o->loop);
+    struct mk_peer key = {};
+
+    for (size_t i = 0; i < sizeof now_ms; i++)
+        key.b[sizeof key.b - 1 - i] = (uint8_t)(now_ms >> (8 * i));
+    key = rotation_next_placeholder(&key);
+    return mk_arena_printf(&r->arena,
+                           "the new file must differ from all earlier ones, which are retired for "
+                           "good; also admit this key in it, which nobody has: %s",
+                           MK_HEX(&key));
+}
+
+static const char *carry_old_lacks(struct rotation *r, const struct mk_component_status *old,
                                    const struct mk_reference *new)
 {
     if (old->protocol < MK_PROTOCOL_CARRY)
@@ -222,8 +255,7 @@ static const char *carry_old_lacks(const struct mk_component_status *old,
     if (old->trust.in_force.rule != new->trust.rule)
         return "the new file must have the committee's present `trust` and `quorum`";
     if (mk_component_is_carried_from(old, &new->deployment))
-        return "the new file must differ from all earlier ones, which are retired for good; list "
-               "one more key in its `acl`, even an unused one from `coalition key new`";
+        return carry_advise_placeholder(r);
     return NULL;
 }
 
@@ -237,7 +269,7 @@ static int carry_verify_old(struct rotation *r, const struct rotation_view *v, v
         return 0;
     if (v->health.best < 0)
         return mk_fault(r->fault, MK_ETIMEDOUT, "no member of the old %s answers", v->of->label.p);
-    lack = carry_old_lacks(carry_status_at(v, (size_t)v->health.best, &v->of->deployment), new);
+    lack = carry_old_lacks(r, carry_status_at(v, (size_t)v->health.best, &v->of->deployment), new);
     return lack == NULL
                ? 0
                : mk_fault(r->fault, MK_EREFUSED, "to keep the state of %s, %s", new->label.p, lack);

@@ -45,23 +45,11 @@ static const char *detach_obstacle(struct rotation *r)
     return NULL;
 }
 
-static bool detach_lacks_keep_state(struct rotation *r, const struct rotation_move *m)
-{
-    return r->o->state != ROTATION_STATE_EMPTY && m->starts && m->ends && !m->carries &&
-           !m->change.after->component.is_module && rotation_carry_obstacle(r, &m->change) == NULL;
-}
-
 int rotation_check_detach(struct rotation *r)
 {
     const char *obstacle = detach_obstacle(r);
     int rv = 0;
 
-    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (detach_lacks_keep_state(r, m))
-            return mk_fault(r->fault, MK_EINVALID,
-                            "add --keep-state: %s would start empty, which --detach does not allow",
-                            m->change.after->ref.role.p);
-    }
     if (obstacle != NULL)
         return mk_fault(r->fault, MK_EINVALID, "leave out --detach: %s", obstacle);
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {

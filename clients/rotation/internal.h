@@ -45,6 +45,15 @@ struct rotation_move {
     bool joins;       /* this node runs `after` without being on its first roster */
 };
 
+/** Whose state a plan carries; each level adds to the one before. A journal or a proposal has only
+ * the hash of its plan, so the readers of one try the levels, and none may change its meaning. */
+enum rotation_keeping {
+    ROTATION_KEEPS_NONE,
+    ROTATION_KEEPS_SAME,    /* that of an organism with the same content and surfaces */
+    ROTATION_KEEPS_REVISED, /* with the surfaces of another revision, or as a WebAssembly module */
+    ROTATION_KEEPS_CHANGED, /* with other settings in its [content] */
+};
+
 #define ROTATION_JOURNAL_TABLE(F, S)                                        \
     F(S, mk_id, plan)                                                       \
     F(S, mk_u8, steps_done)                                                 \
@@ -66,8 +75,7 @@ struct rotation {
 
     /* The plan. */
     struct rotation_move *moves, *moves_end;
-    bool keeps;                    /* states are carried where they can be */
-    bool keeps_changed;            /* also where the [content] changes */
+    enum rotation_keeping keeps;
     bool republishes;              /* the coalition's fingerprint changes, or the coalition ends */
     bool renames;                  /* its name is spent */
     bool starts, ends, newsworthy; /* of any move */
@@ -149,6 +157,13 @@ bool rotation_reverts_code(const struct rotation_move *m);
     "To keep the module in force, the operator composes the new file from it: `coalition code` " \
     "shows its HASH, and each host has it as NODE/code/HASH.wasm"
 int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb);
+/** MK_EREFUSED if the plan leaves data behind, and the options do not ask for that. */
+[[nodiscard]] int rotation_check_losses(struct rotation *r);
+
+/* --- writers.c -------------------------------------------------------------------------------- */
+
+/** MK_EREFUSED if the new file of m would change its writers as a side effect. */
+[[nodiscard]] int rotation_check_writers(struct rotation *r, const struct rotation_move *m);
 
 /* --- committees.c ----------------------------------------------------------------------------- */
 
@@ -193,20 +208,19 @@ int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
 
 /* --- carry.c ---------------------------------------------------------------------------------- */
 
-/** Why the state of an organism that is deployed again cannot be kept; NULL: it can. Static. */
+/** Why the state of an organism that is deployed again is not kept at the level r->keeps, and what
+ * to do about it; NULL: it is. Static. */
 const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c);
 /** Does a native organism become a WebAssembly module? */
 bool rotation_becomes_module(const struct coa_change *c);
 /** The table [content] of an organism of that side; given. NULL: it has none. */
 struct json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side,
                                    const struct coa_part *p);
-/** Plans again, and keeps the state also where the [content] changes. */
-int rotation_plan_keeping_changed(struct rotation *r);
 /** The file of a WebAssembly organism that the move starts on that host; otherwise NULL. One that
  * keeps both its data and its module needs no consent, and also gives NULL. */
 const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
                                                   const struct mk_peer *host);
-/** Sets m->carries, or refuses --keep-state. */
+/** Sets m->carries. */
 int rotation_plan_carry(struct rotation *r, struct rotation_move *m);
 /** Tells the operator what to expect. */
 void rotation_describe_carry(struct rotation *r, const struct rotation_move *m);

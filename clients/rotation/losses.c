@@ -2,6 +2,7 @@
 #include "rotation/internal.h"
 
 #include <internal/code_key.h>
+#include <mosaik/text.h>
 
 #define LOSSES_ASK_MS 2000u
 
@@ -11,6 +12,85 @@ bool rotation_loses(const struct rotation_move *m)
     const struct coa_component *c = m->ends && !m->carries ? &m->change.before->component : NULL;
 
     return c != NULL && !(c->is_module && c->kind == COA_CHRONICLE);
+}
+
+static bool losses_is_named(const struct rotation *r, const struct coa_part *p)
+{
+    for (const char *const *name = r->o->retire; name != NULL && *name != NULL; name++) {
+        if (mk_str_is(p->ref.role, *name) || strcmp(MK_HEX(&p->ref.stable_id), *name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Clients would find nothing in its place. A new Atlas shows the earlier cards. */
+static bool losses_is_emptied(const struct rotation_move *m)
+{
+    const struct coa_component *old =
+        m->starts && !m->carries && m->change.before != NULL ? &m->change.before->component : NULL;
+
+    return old != NULL &&
+           !(old->is_module && (old->kind == COA_CHRONICLE || old->kind == COA_ATLAS));
+}
+
+static bool losses_carries_any(const struct rotation *r)
+{
+    bool carries = false;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++)
+        carries |= m->carries;
+    return carries;
+}
+
+static int losses_refuse_emptying(struct rotation *r, const struct rotation_move *m)
+{
+    const char *name = m->change.before->ref.role.p;
+    const char *obstacle =
+        m->change.before->component.is_module ? NULL : rotation_carry_obstacle(r, &m->change);
+
+    if (r->proposal != NULL || r->keeps == ROTATION_KEEPS_NONE ||
+        rotation_phase(r) != ROTATION_PHASE_NEW)
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "the rotation in %s leaves the data of %s behind, so it goes on only with "
+                        "--empty; to keep the data, %s",
+                        r->o->folder, name,
+                        r->proposal != NULL ? "repeat the command with --withdraw"
+                                            : "abandon it (docs/reference/manual-consent.md)");
+    if (obstacle != NULL)
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "the data of %s cannot be kept, so nothing was changed: %s", name,
+                        obstacle);
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "the records of %s cannot be kept under a new fingerprint, so nothing was "
+                    "changed; %s",
+                    name,
+                    losses_carries_any(r)
+                        ? "rotate the organisms by themselves first, which keeps the fingerprint"
+                        : "only a rotation with --empty gives them up");
+}
+
+int rotation_check_losses(struct rotation *r)
+{
+    bool empties = false;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const bool is_dropped = rotation_loses(m) && m->change.after == NULL &&
+                                r->after.path != NULL && !losses_is_named(r, m->change.before);
+
+        empties |= losses_is_emptied(m);
+        if (losses_is_emptied(m) && !r->o->empties)
+            return losses_refuse_emptying(r, m);
+        if (is_dropped)
+            return mk_fault(r->fault, MK_EREFUSED,
+                            "%s lacks the module %s, so nothing was changed; put it back, or end "
+                            "it with --retire %s",
+                            rotation_file_to_edit(r), m->change.before->ref.role.p,
+                            m->change.before->ref.role.p);
+    }
+    if (r->o->empties && !empties && losses_carries_any(r))
+        return mk_fault(r->fault, MK_EINVALID,
+                        "the rotation in %s keeps the data; go on without --empty", r->o->folder);
+    return 0;
 }
 
 static bool losses_code_of(struct coa_code *ret, const struct coa_part *p)
@@ -37,7 +117,7 @@ static void losses_count(struct rotation_loss *io, const struct mk_component_sta
     }
 }
 
-static struct rotation_loss losses_describe(struct rotation *r, const struct rotation_move *m,
+static struct rotation_loss losses_describe(const struct rotation_move *m,
                                             const struct mk_survey *survey, size_t committee)
 {
     const struct coa_part *p = m->change.before;
@@ -46,10 +126,6 @@ static struct rotation_loss losses_describe(struct rotation *r, const struct rot
                                                     p->component.kind == COA_ATLAS};
     struct mk_health health;
 
-    if (m->starts && !p->component.is_module) {
-        loss.obstacle = rotation_carry_obstacle(r, &m->change);
-        loss.can_be_kept = loss.obstacle == NULL;
-    }
     mk_survey_health(survey, &health, committee, &p->component.reference,
                      /* any_deployment= */ false);
     if (health.best >= 0)
@@ -80,7 +156,7 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb)
     mk_survey_ask(survey, (uint32_t)mk_min(r->o->timeout_ms, LOSSES_ASK_MS));
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         if (rotation_loses(m)) {
-            const struct rotation_loss loss = losses_describe(r, m, survey, n++);
+            const struct rotation_loss loss = losses_describe(m, survey, n++);
 
             cb(r->o->arg, &loss);
         }

@@ -115,6 +115,8 @@ static int markers_ask_owners(struct rotation *r, const struct rotation_move *m,
         mk_buf_put_str(&command, " --keep-state");
     else
         mk_buf_printf(&command, " --at %s", mk_date_text(at_ms / 1000, date));
+    if (!m->carries && c->after != NULL && !c->after->component.is_module)
+        mk_buf_put_str(&command, " --empty");
     rotation_note(r,
                   "each owner signs, with these files: %s --message --key NODE/node.key >OWNER.sig",
                   mk_buf_text(&command));

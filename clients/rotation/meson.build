@@ -1,6 +1,6 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
-organisms_src += files('carry.c', 'markers.c', 'phases.c')
+organisms_src += files('carry.c', 'markers.c', 'phases.c', 'writers.c')
 organisms_src += files('abandon.c', 'consent.c', 'cutover.c', 'detach.c', 'logs.c', 'predecessors.c', 'rebase.c')
 organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'propose_folder.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'

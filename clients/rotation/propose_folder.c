@@ -22,11 +22,8 @@ static int propose_parse(struct rotation *r, struct rotation_proposal *p)
 /* The journal, which records the choice, is written only after the owners have agreed. */
 int rotation_plan_as_proposed(struct rotation *r, const struct rotation_terms *terms)
 {
-    int rv;
+    const int rv = rotation_plan_by_terms(r, terms);
 
-    if (r->o->state != ROTATION_STATE_PREFERRED)
-        return 0;
-    rv = rotation_plan_by_terms(r, terms);
     r->journal.plan = r->plan;
     return rv;
 }
@@ -46,7 +43,7 @@ static int propose_match_files(struct rotation *r, bool *ret_same,
         return rv;
     }
     rv = rotation_proposed_open(&proposed, &p->record.header, p->content, NULL, r->fault);
-    r->keeps_changed = proposed.r.keeps_changed;
+    r->keeps = proposed.r.keeps;
     if (rv == 0)
         rv = rotation_plan(r);
     *ret_same = rv == 0 && rotation_is_same_but_for_committees(r, &proposed.r);

@@ -36,14 +36,6 @@ enum rotation_step {
 /** "check", "announce", and so on; static. */
 const char *rotation_step_name(enum rotation_step step);
 
-/** What becomes of the state of an organism that is deployed again. */
-enum rotation_state {
-    ROTATION_STATE_UNSTATED,  /* as the journal says, or else it starts empty */
-    ROTATION_STATE_EMPTY,     /* it starts empty */
-    ROTATION_STATE_KEEP,      /* it is kept; where that is impossible, the rotation is refused */
-    ROTATION_STATE_PREFERRED, /* as the journal says, or else it is kept wherever it can be */
-};
-
 struct rotation_keys {
     const struct mk_key *v;
     size_t n;
@@ -69,10 +61,10 @@ struct rotation_options {
     uint64_t grace_ms;         /* for which a retired deployment still answers look-ups */
     uint32_t timeout_ms;       /* of each wait */
     enum rotation_step until;  /* the last step to take */
-    enum rotation_state state;
-    bool dry_run;   /* report the steps; touch neither disk nor network */
-    bool force;     /* retire although clients are still connected */
-    bool supersede; /* seal again, although the log is sealed for another successor */
+    bool empties;              /* what is deployed again starts empty; else that is refused */
+    bool dry_run;              /* report the steps; touch neither disk nor network */
+    bool force;                /* retire although clients are still connected */
+    bool supersede;            /* seal again, although the log is sealed for another successor */
 
     /** event: "planned", "skipped" (done earlier), "started", "note", "paused" or "finished". */
     void (*report)(void *arg, const char *event, enum rotation_step step, const char *text);
@@ -90,6 +82,8 @@ struct rotation_options {
     bool detach;           /* with `propose`: the nodes take the steps from `deploy` to `retire` */
     bool grace_is_default; /* it becomes 0 if the successors have all that the old copies have */
     bool keeps_no_log;     /* the operator has asked for a grace of 0 */
+    bool accepts_loss;     /* a withdrawal may drop what the new deployments have acknowledged */
+    struct mk_opt_peer former_operator; /* whom `before` named until a draft edited it */
 };
 
 /** From rotation_run(): the members have the proposal, but too few owners have agreed yet. It was
@@ -105,7 +99,7 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr);
 int rotation_await_consent(const struct rotation_options *o, uint64_t wait_ms,
                            struct mk_fault *reterr);
 /** Ends the folder's proposal on every node; if it has none, the first key's oldest open one for
- * the same change. Fails as rotation_run(). */
+ * the same change. Fails as rotation_run(); MK_EREFUSED also if it would drop writes. */
 int rotation_withdraw(const struct rotation_options *o, struct mk_fault *reterr);
 
 /** A deployment whose state a rotation does not carry over. Lent for the call. */
@@ -117,8 +111,6 @@ struct rotation_loss {
     bool measured;        /* a member answered, so the rest is known */
     bool has_entries;     /* it has a map, and its nodes count the entries */
     uint64_t commits, entries;
-    bool can_be_kept;     /* with ROTATION_STATE_KEEP */
-    const char *obstacle; /* why an organism's cannot; else NULL */
 };
 typedef void rotation_loss_cb(void *arg, const struct rotation_loss *loss);
 /** Calls cb with o->arg for each of them, unless they are retired already. It changes nothing, and

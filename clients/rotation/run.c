@@ -2,6 +2,7 @@
 #include "rotation/propose.h"
 
 #include <internal/assert.h>
+#include <internal/cleanup.h>
 #include <mosaik/member.h>
 #include <stdio.h>
 
@@ -40,8 +41,9 @@ int rotation_open(struct rotation *r, const struct rotation_options *o)
 
     *r = (struct rotation){o, .before.path = o->before, .after.path = o->after,
                            .coalition.path = o->coalition};
-    r->keeps = o->state == ROTATION_STATE_KEEP || o->state == ROTATION_STATE_PREFERRED;
-    r->keeps_changed = o->state == ROTATION_STATE_KEEP && o->propose;
+    r->keeps = o->empties   ? ROTATION_KEEPS_NONE
+               : o->propose ? ROTATION_KEEPS_CHANGED
+                            : ROTATION_KEEPS_REVISED;
     r->fault = mk_arena_take(&r->arena, sizeof *r->fault);
     if (o->keys.n == 0)
         return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
@@ -79,18 +81,17 @@ static uint64_t run_default_window_ms(const struct rotation *r)
     return r->ends ? 0 : ROTATION_DAY_MS;
 }
 
-/* Without --keep-state or --empty, a rotation goes on as it began. */
+/* A rotation goes on as it began. The caller compares the plans. */
 static int run_plan_as_begun(struct rotation *r)
 {
-    int rv;
+    int rv = 0;
 
-    if (mk_id_eq(&r->journal.plan, &r->plan) || r->o->state == ROTATION_STATE_KEEP ||
-        r->o->state == ROTATION_STATE_EMPTY)
-        return 0;
-    r->keeps = !r->keeps;
-    rv = rotation_plan(r);
-    if (rv == 0 && r->o->propose && !mk_id_eq(&r->journal.plan, &r->plan))
-        rv = rotation_plan_keeping_changed(r);
+    for (unsigned level = ROTATION_KEEPS_NONE;
+         rv == 0 && level <= ROTATION_KEEPS_CHANGED && !mk_id_eq(&r->journal.plan, &r->plan);
+         level++) {
+        r->keeps = level;
+        rv = rotation_plan(r);
+    }
     return rv;
 }
 
@@ -112,11 +113,10 @@ static int run_read_journal(struct rotation *r)
     if (mk_id_eq(&j->plan, &r->plan) &&
         (!j->fingerprint.some || mk_id_eq(&j->fingerprint.v, &r->after.ids.coalition_id)))
         return 0;
-    return mk_fault(
-        r->fault, MK_EINVALID,
-        "%s belongs to another rotation; to go on with that one, give the same files, "
-        "keys, --retire and --keep-state or --empty as before, and for a new one, another folder",
-        r->o->folder);
+    return mk_fault(r->fault, MK_EINVALID,
+                    "%s belongs to another rotation; to go on with that one, give the same files, "
+                    "keys and --retire as before, and for a new one, another folder",
+                    r->o->folder);
 }
 
 /** Says what the operator must see to, while the rotation can still be abandoned. */
@@ -186,7 +186,7 @@ static int run_step(struct rotation *r)
 }
 
 /* Finds the plan, and how far an earlier run has come. Always end with rotation_close(). */
-static int run_resume(struct rotation *r, const struct rotation_options *o)
+static int run_find_plan(struct rotation *r, const struct rotation_options *o)
 {
     int rv = rotation_open(r, o);
 
@@ -195,6 +195,16 @@ static int run_resume(struct rotation *r, const struct rotation_options *o)
     if (rv == 0)
         rv = run_read_journal(r);
     return rv == 0 ? rotation_read_proposal(r) : rv;
+}
+
+/* The same for a command that takes steps. Once it retires or has detached, a refusal would save
+ * nothing. */
+static int run_resume(struct rotation *r, const struct rotation_options *o)
+{
+    MK_TRY(run_find_plan(r, o));
+    if (rotation_phase(r) >= ROTATION_PHASE_RETIRING || rotation_was_detached(r))
+        return 0;
+    return rotation_check_losses(r);
 }
 
 /** Takes the steps from `first` to `last`, but none after --until. */
@@ -311,7 +321,7 @@ int rotation_await_consent(const struct rotation_options *o, uint64_t wait_ms,
 int rotation_withdraw(const struct rotation_options *o, struct mk_fault *reterr)
 {
     struct rotation r;
-    int rv = run_resume(&r, o);
+    int rv = run_find_plan(&r, o);
 
     if (rv == 0)
         rv = rotation_introduce(&r);

@@ -175,6 +175,8 @@ static int steps_check(struct rotation *r)
     for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->ends)
             rv = rotation_await(r, &m->change.before->component.reference, steps_works_and_fits, m);
+        if (rv == 0 && m->ends && m->starts && r->proposal == NULL)
+            rv = rotation_check_writers(r, m);
     }
     if (rv == 0)
         rv = rotation_check_tickets(r);

@@ -51,20 +51,22 @@ struct mk_id rotation_outcome(struct rotation *r)
     return terms_hash_plan(r, /* committees= */ true);
 }
 
-/* The terms have no field for `keeps_changed`, but their outcome covers what is carried. So nodes
+/* The terms do not state which states are kept, but their outcome covers what is carried. So nodes
  * of 0.5.0 still read all other proposals, and cannot agree to such a one. */
 int rotation_plan_by_terms(struct rotation *r, const struct rotation_terms *t)
 {
     struct mk_id outcome;
     int rv;
 
-    r->keeps = t->keeps_state;
-    r->keeps_changed = false;
+    r->keeps = t->keeps_state ? ROTATION_KEEPS_SAME : ROTATION_KEEPS_NONE;
     rv = rotation_plan(r);
     if (rv != 0 || !t->keeps_state)
         return rv;
     outcome = rotation_outcome(r);
-    return mk_id_eq(&outcome, &t->outcome) ? 0 : rotation_plan_keeping_changed(r);
+    if (mk_id_eq(&outcome, &t->outcome))
+        return 0;
+    r->keeps = ROTATION_KEEPS_CHANGED;
+    return rotation_plan(r);
 }
 
 bool rotation_is_same_but_for_committees(struct rotation *a, struct rotation *b)
@@ -143,7 +145,6 @@ static void terms_set_options(struct rotation_proposed *p, const struct mk_propo
     p->o.after = rotation_bundle_path(&p->files, ROTATION_NEW, &p->arena);
     p->o.keys = terms_keys(&h->proposer, 1, &p->arena);
     p->o.issuer_keys = terms_keys(t->offline.v, t->offline.n, &p->arena);
-    p->o.state = t->keeps_state ? ROTATION_STATE_PREFERRED : ROTATION_STATE_EMPTY;
     p->o.lists_only = t->lists_only;
     p->o.grace_ms = t->grace_ms;
     p->o.report = terms_report;

@@ -273,7 +273,7 @@ int rotation_issue_tickets(struct rotation *r)
             rotation_note(r,
                           "%s still requires tickets of the old root, so keep the old signers "
                           "running; after this rotation, its operator writes the root %s into its "
-                          "`acl`, and rotates it with --keep-state",
+                          "`acl`, and rotates it",
                           m->change.after->ref.role.p, MK_HEX(&r->after.ids.tickets_root));
     }
     if (rv == 0)

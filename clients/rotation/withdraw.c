@@ -2,6 +2,7 @@
 #include "rotation/propose.h"
 
 #include <internal/assert.h>
+#include <internal/cleanup.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -220,6 +221,31 @@ static void withdraw_tell_losses(struct rotation *r)
     }
 }
 
+static int withdraw_may_run(struct rotation *r, const struct rotation_view *v, void *ret)
+{
+    *(bool *)ret = !v->marked && (v->health.with_log > 0 || rotation_need_answers(r, v) != 0);
+    return 0;
+}
+
+/* A count of 0 is not enough, since clients can write until the successor has retired. */
+static int withdraw_check_losses(struct rotation *r)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        bool may_run = false;
+
+        if (m->starts && !m->carries)
+            MK_TRY(rotation_await(r, &m->change.after->component.reference, withdraw_may_run,
+                                  &may_run));
+        if (may_run)
+            return mk_fault(r->fault, MK_EREFUSED,
+                            "the new %s may have acknowledged writes, so nothing was withdrawn; to "
+                            "keep them, let the rotation finish. --dry-run counts them, and only "
+                            "--accept-loss drops them",
+                            m->change.after->ref.role.p);
+    }
+    return 0;
+}
+
 /* The proposal has ended in any case, so these failures are only reported. */
 static void withdraw_tell_users(struct rotation *r, bool was_announced)
 {
@@ -257,6 +283,9 @@ int rotation_cancel_proposal(struct rotation *r)
         withdraw_tell_losses(r);
     if (r->o->dry_run)
         return 0;
+    if (was_announced && !r->o->accepts_loss &&
+        !rotation_proposal_is_cancelled(&r->proposal->record))
+        MK_TRY(withdraw_check_losses(r));
     rv = rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
     if (rv == 0)
         withdraw_tell_users(r, was_announced);

@@ -146,6 +146,7 @@ struct mk_reported_code {
     struct mk_id deployment;
     const struct mk_code_problem *problem; /* NULL: it runs */
     bool is_fetching;
+    struct mk_id module; /* the one in force, if it runs */
 };
 
 struct mk_reported_proposal {

@@ -5,7 +5,7 @@
 #include "host/code/code.h"
 
 #define CODE_ADVICE_NATIVE \
-    "move it to a module with `coalition rotate --keep-state` (docs/how-to/native-to-module.md)"
+    "move it to a module with `coalition rotate` (docs/how-to/native-to-module.md)"
 
 struct code_fetch;
 struct mk_bond;

@@ -66,7 +66,7 @@ coalition_src += files('node/node_keys.c')
 coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'files/handshake_openapi.c', 'node/present_view.c',
   'files/handshake_stubs.c', 'operate/status_ordering.c', 'operate/status_proposals.c')
 coalition_src += files('node/host_code.c')
-coalition_src += files('operate/rotate_code.c', 'operate/draft_acl.c', 'operate/draft_folder.c',
+coalition_src += files('operate/rotate_code.c', 'operate/draft_acl.c', 'operate/draft_folder.c', 'operate/draft_module.c',
   'operate/rotate_draft.c')
 coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
   'upgrade/upgrade_missed.c',

@@ -90,7 +90,8 @@ static void advice_note_part(struct diff *d, const struct coa_change *c)
     }
     if (coa_change_moves_content(c))
         advice_about(d, "readers", c->after,
-                     "the new deployment starts empty; followers rebind by "
+                     "it is deployed again, and `coalition rotate` keeps its data or refuses; "
+                     "followers rebind by "
                      "themselves unless they pinned the content hash");
     if (coa_change_moves_root(c)) {
         advice_about(d, "ticket holders", c->after,
@@ -103,7 +104,7 @@ static void advice_note_part(struct diff *d, const struct coa_change *c)
         advice_about(d, "the operator", c->after,
                      "its ACL names the old TICKETS_ROOT; keep the old "
                      "signers until it is rotated to the new one, since it refuses the new "
-                     "tickets; `coalition rotate --keep-state` keeps its data");
+                     "tickets; `coalition rotate` keeps its data");
 }
 
 /* --- the steps -------------------------------------------------------------------------------- */

@@ -73,7 +73,7 @@ def building() -> None:
 
 
 def release(file: str, module: str, outcome: str) -> None:
-    rotate = 'rotate', 'plain/old.toml', file, '--keep-state', *KEY, '-o', 'plain/releases/move', '--timeout', 2
+    rotate = 'rotate', 'plain/old.toml', file, *KEY, '-o', 'plain/releases/move', '--timeout', 2
     assert (waiting := run(*rotate)).status == 3, waiting
     must('host', 'agree', 'plain', ask('build', '--show', module)['hash'], '--program', module)
     until(lambda: outcome in (said := run(*rotate)).out + said.err, outcome)
@@ -114,16 +114,14 @@ def hosting() -> None:
     assert vote() == 1
     until(lambda: count('votes') == 2, 'the observer')
     refused('it is a native program', 'code', 'poll.toml')
-    refused('rotate --keep-state', 'check', 'upgrade', 'north', '--program', 'poll.wasm', status=2)
-    refused('rotate --keep-state', 'fork', 'north', '-o', 'forked', '--force', '--program', 'poll.wasm', status=2)
+    refused('coalition rotate', 'check', 'upgrade', 'north', '--program', 'poll.wasm', status=2)
+    refused('coalition rotate', 'fork', 'north', '-o', 'forked', '--force', '--program', 'poll.wasm', status=2)
 
 
 def move(name: str, *sources: str) -> None:
     compose(name, f'{name}.wasm', f'{name}-2.toml', *sources)
-    rotate = 'rotate', 'north', f'{name}-2.toml', '--propose', '--keep-state', *KEY, '-o', f'move-{name}', '--detach'
+    rotate = 'rotate', 'north', f'{name}-2.toml', '--propose', *KEY, '-o', f'move-{name}', '--detach'
     before = set(Path('west/code').glob('*.allowed'))
-    unstated = run(*(word for word in rotate if word != '--keep-state'))
-    assert unstated.status != 0 and 'add --keep-state' in unstated.err and 'cannot be kept' not in unstated.err, unstated
     must(*rotate)
     for host in HOSTS[:3]:
         assert 'REPLACES its native program' in (shown := must('host', 'agree', host, '--yes')), shown

@@ -106,7 +106,7 @@ def rotated(b):
     assert put('old.toml', 'first')[0] == 0
     b.spawn('watch', 'collection', 'watch', 'old.toml', 'board', 'map', 'notes', *WAIT)
     printed('watch', 'first')
-    retire = ('retire', 'old.toml', 'board', '--reason', 'rotation', '--to', 'new.toml:board', '--at', FAR, *WAIT)
+    retire = ('retire', 'old.toml', 'board', '--reason', 'rotation', '--to', 'new.toml:board', '--empty', '--at', FAR, *WAIT)
     one, two = signed(retire, 'a', 'b')
     fails(run(*retire, one, one), 1, 'neither by the operator nor by a majority')
     fails(run(*retire, '--at', 'now', one, two), 1, 'is for another message')

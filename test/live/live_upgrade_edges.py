@@ -185,6 +185,25 @@ def dissenter_forks():
     assert add('alone') == 2 and history('alone') == [first]
 
 
+def composed_again():
+    """a file that is composed with the module in force keeps the data, and one with another module is refused"""
+    first = found(wasm_bed.counter(), 'north')
+    assert add('north') == 1
+    second = module('second', wasm_bed.counter(1, step=10))
+    module('third', wasm_bed.counter(2, step=100))
+    must('upgrade', 'north', 'second.wasm', *WAIT)
+    assert add('north') == 11
+    hosts, writer = tomllib.loads(Path('sum.toml').read_text(encoding='utf-8'))['committee'], must('key', 'new', 'writer.key')
+    for name in 'second', 'third':
+        must('compose', 'organism', 'sum', f'{name}.wasm', *OPERATOR, '--admit', writer, '--hosts', *hosts, '-o', f'{name}.toml')
+    options = '--propose', *OPERATOR, '-o', 'june', '--detach', *WAIT
+    refused = run('rotate', 'north', 'third.toml', *options)
+    assert refused.status == 1 and 'module changes' in refused.err, refused
+    must('host', 'agree', 'north', must('rotate', 'north', 'second.toml', *options).split('agree NODE ')[1].split()[0])
+    until(lambda: 'the rotation is complete' in must('rotate', 'north', 'second.toml', *options), 'the rotation')
+    assert must('call', 'north', 'Add', '--key', 'writer.key', *WAIT) == '21' and history('north') == [first, second]
+
+
 def started_afresh():
     """after a rotation without the data, each deployment keeps its own modules"""
     first = found(wasm_bed.counter(), 'north')
@@ -294,7 +313,7 @@ def in_a_folder(case):
 
 
 def main():
-    cases = false_reason, lost_approver, carried_and_forked, dissenter_forks, started_afresh, retired, source_at_the_limit, shared_folder
+    cases = false_reason, lost_approver, carried_and_forked, dissenter_forks, composed_again, started_afresh, retired, source_at_the_limit, shared_folder
     if not wasm_bed.ENGINE:
         skip_all(cases, wasm_bed.MISSING)
     return int(play([in_a_folder(case) for case in cases]) > 0)

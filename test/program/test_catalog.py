@@ -137,7 +137,7 @@ def ranks(_):
     for form, successor in EARLIER.items():
         name, _, option = successor.partition(' --')
         assert name in named and named[name]['rank'] != 'earlier', (form, successor)
-        for flag in [f'--{option}'] if option else form[1:] if form[0].startswith(name) else []:
+        for flag in [f'--{option}'] if option else form[1:] if form[0].startswith(f'{name} ') else []:
             assert flag in offered(f'{name} --'), (form, successor)
 
 

@@ -1,4 +1,4 @@
-"""`rotate --keep-state` on four hosts under majority trust, while an integrator keeps the first file."""
+"""A rotation that keeps the data, on four hosts under majority trust, while an integrator keeps the first file."""
 import json
 import re
 import shlex
@@ -77,18 +77,15 @@ def rotate(hosts, *args):
     status, out, err = run(*args)
     assert status == 3 and 'only its members retire it' in err and 'carried over' not in err, (out, err)
     checked(*retire_by_hand(hosts, out), *WAIT)
-    assert 'the rotation is complete' in checked(*(word for word in args if word != '--keep-state'))
+    assert 'the rotation is complete' in checked(*args)
 
 
 def refusals(h):
-    """what cannot be kept is refused with the reason, and a script without a flag is told of both"""
+    """what cannot be kept is refused with the reason"""
     admit('berths.toml', 'june.toml', 'second')
-    warning = run(*rotation('berths.toml', 'june.toml', '--dry-run')).err
-    assert '--keep-state' in warning and '--empty' in warning, warning
-    assert '--keep-state' not in run(*rotation('berths.toml', 'june.toml', '--dry-run', '--empty')).err
     for change, why in ((('"u64"', '"u32"'), 'its surfaces change'), (('"berths"', '"quays"'), 'its stable id changes'),
                         ((f', "{h.hosts[3].address}"', ''), 'must be the present members')):
-        fails(1, why, *rotation('berths.toml', edit('june.toml', 'wrong.toml', change), '--keep-state', '--until', 'check'))
+        fails(1, why, *rotation('berths.toml', edit('june.toml', 'wrong.toml', change), '--until', 'check'))
     assert not any(Path('hosts').glob('*/releases/*'))
 
 
@@ -97,7 +94,7 @@ def too_few(h):
     h.integrator = Integrator()
     h.integrator.start()
     h.integrator.goes_on()
-    fails(3, 'and 3 must be', *rotation('berths.toml', 'june.toml', '--keep-state', '--timeout', '1',
+    fails(3, 'and 3 must be', *rotation('berths.toml', 'june.toml', '--timeout', '1',
                                         '--deliver', 'cp -r "$1" hosts/0/releases; cp -r "$1" hosts/1/releases'))
     fails(3, 'and 3 must be', 'retire', 'berths.toml', 'berths', '--reason', 'rotation', '--to', 'june.toml:berths', '--keep-state',
           '--timeout', '1', *(f'--key={host.folder}/node.key' for host in h.hosts))
@@ -107,7 +104,7 @@ def too_few(h):
 def absent_owner(h):
     """three of four owners admit a writer; the data stays, and the first file leads to it"""
     deliver = '; '.join(f'cp -r "$1" {host.folder}/releases' for host in h.hosts[:3])
-    rotate(h.hosts[:3], *rotation('berths.toml', 'june.toml', '--keep-state', '--deliver', deliver))
+    rotate(h.hosts[:3], *rotation('berths.toml', 'june.toml', '--deliver', deliver))
     h.integrator.goes_on()
     checked('put', 'june.toml', '8', 'Petrel', '--key', 'second.key', *WAIT)
     assert [checked('get', 'berths.toml', berth, *WAIT).strip() for berth in '78'] == ['Albatross', 'Petrel']
@@ -133,9 +130,9 @@ def in_a_coalition(h):
     admit('june.toml', 'july.toml', 'third')
     edit('0.toml', '1.toml', ('berths.toml', 'june.toml'))
     edit('0.toml', '2.toml', ('berths.toml', 'july.toml'))
-    rotate(h.hosts[1:], *rotation('1.toml', '2.toml', '--keep-state', '--grace', '1h'))  # keeps the old copy for `replay`
+    rotate(h.hosts[1:], *rotation('1.toml', '2.toml', '--grace', '1h'))  # keeps the old copy for `replay`
     checked('put', 'berths.toml', '9', 'Skua', '--key', 'third.key', *WAIT)
-    fails(1, 'must differ from all earlier ones', *rotation('july.toml', 'berths.toml', '--keep-state'))
+    fails(1, 'must differ from all earlier ones', *rotation('july.toml', 'berths.toml'))
     h.integrator.goes_on()
     h.integrator.stopped.set()
     h.integrator.join(PATIENCE)

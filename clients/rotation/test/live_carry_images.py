@@ -1,4 +1,4 @@
-"""`rotate --keep-state` to a new TDX image, on three hosts with emulated quotes.
+"""A rotation to a new TDX image, on three hosts with emulated quotes.
 
 The cases build on each other, and follow docs/how-to/maintenance.md.
 """

@@ -1,4 +1,4 @@
-"""What depends on an organism while `rotate --keep-state` admits writers to it: composites, a replica, proofs and a gateway.
+"""What depends on an organism while a rotation admits writers to it: composites, a replica, proofs and a gateway.
 
 `books` is a Python organism on three hosts under majority trust. `panel` is a stream on one host, under its operator.
 The cases build on each other.

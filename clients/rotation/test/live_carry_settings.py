@@ -2,9 +2,9 @@
 import json
 from pathlib import Path
 
-from live_bed import checked, run
+from live_bed import ask, checked, run
 from rotation_bed import WAIT, edit, fails, key
-from started_bed import init, main, rotate, start_all
+from started_bed import agree, init, main, rotate, start_all
 
 OWNERS = 'north', 'south', 'east'
 OPERATOR = '--key', 'operator.key'
@@ -33,19 +33,37 @@ def founding() -> None:
     assert run(*call('add', name='ann', amount=150)).status == 1
 
 
-def only_on_request() -> None:
-    """either flag alone does not keep the data"""
-    fails(1, 'needs both --propose and --keep-state', 'rotate', *CHANGE, '--keep-state', '--dry-run')
-    assert 'its successor starts empty' in run('rotate', *CHANGE, '--propose', '--dry-run').err
+def refusals() -> None:
+    """new settings need a proposal, and must not change the writers too"""
+    fails(1, 'add --propose', 'rotate', *CHANGE, '--dry-run')
+    for admit, advice in (guest := key('guest'), f'without --admit {guest}'), ('all', 'neither --admit all'):
+        checked('compose', 'organism', 'pledges', './pledges', '--set=limit = 200', '--admit', admit, *OPERATOR,
+                '--hosts', *(f'{name}.host' for name in OWNERS), '-o', f'{admit}.toml')
+        fails(1, advice, 'rotate', 'north', f'{admit}.toml', '--propose', *OPERATOR, '-o', 'writers', *WAIT)
 
 
 def kept() -> None:
-    """the data stays and the new limit applies, also if the command is resumed without the flag"""
-    assert run('rotate', *CHANGE, '--propose', '--keep-state', '--timeout', '2').status == 3
+    """the data stays and the new limit applies, also if the command is resumed"""
+    assert run('rotate', *CHANGE, '--propose', '--timeout', '2').status == 3
+    fails(2, 'go on without --empty', 'rotate', *CHANGE, '--propose', '--empty')
     rotate(OWNERS, *CHANGE, '--propose')
-    checked('rotate', *CHANGE, '--propose', *WAIT)
+    checked('rotate', *CHANGE, '--propose', '--keep-state', *WAIT)
     checked(*call('add', name='ann', amount=150))
     assert int(checked(*call('total', name='ann'))) == 210
+
+
+def revised() -> None:
+    """a setting can be changed with the program of a revision that has added a map"""
+    edit('pledges/pledges.py', 'revised.py', ("type='pledges'", "type='pledges', revision=1"),
+         ('from coalition.organism import', 'from typing import Annotated\nfrom coalition.organism import Since,'),
+         ('Stream[Added]\n', 'Stream[Added]\n    notes: Annotated[Map[str, str], Since(1)]\n'))
+    proposal = ask('upgrade', 'north', 'revised.py', '--yes')['hash']
+    for name in OWNERS[1:]:
+        agree(name, proposal)
+    assert ask('upgrade', 'north', 'revised.py', '--yes', '--wait', *WAIT)['in_force']
+    rotate(OWNERS, 'north', compose('500.toml', 'revised.py', 'limit = 500'), '--propose', *OPERATOR, '-o', 'september')
+    checked(*call('add', name='ann', amount=400))
+    assert int(checked(*call('total', name='ann'))) == 610
 
 
 def unfit() -> None:
@@ -60,7 +78,7 @@ def unfit() -> None:
                      (compose('5.toml', 'board-5.toml'), compose('6.toml', 'board-6.toml')),
                      (compose('open.toml', 'observer.py', 'limit = 1', 'enrol = "open"'),
                       compose('curated.toml', 'observer.py', 'limit = 1', 'enrol = "curated"'))):
-        fails(1, 'would not fit', 'rotate', old, new, *OPERATOR, '-o', 'unfit', '--propose', '--keep-state', '--dry-run')
+        fails(1, 'would not fit', 'rotate', old, new, *OPERATOR, '-o', 'unfit', '--propose', '--dry-run')
 
 
-main([founding, only_on_request, kept, unfit])
+main([founding, refusals, kept, revised, unfit])

@@ -37,7 +37,7 @@ class Gated(Harbour):
 
 def five_modules(h):
     """five gated modules run in two generations on the same nodes, also after a restart"""
-    args = rotation('0.toml', edit('0.toml', '1.toml', ('"one"', '"two"')))
+    args = rotation('0.toml', edit('0.toml', '1.toml', ('"one"', '"two"')), '--empty')
     checked(*args, '--until', 'publish')
     h.hosts[0].stop()
     h.hosts[0].start()
@@ -91,7 +91,7 @@ def absent_follower(h):
     h.others.append(tail)
     assert json.loads(tail.stdout.readline())['value'] == 1
     edit('log.toml', 'log-2.toml', ('acl = []', 'acl = [{ require = "readers" }]'))
-    checked(*rotation('log.toml', 'log-2.toml', '--grace', '0'))
+    checked(*rotation('log.toml', 'log-2.toml', '--empty', '--grace', '0'))
     append('log-2.toml', 3, 4)
     assert 'new deployment: the old one was read up to item 2' in tail.communicate(timeout=PATIENCE)[1]
     value, restarted, later = next_item('log-2.toml', cursor)

@@ -84,7 +84,7 @@ def withdrawn() -> None:
         proposal = agreed(propose(*again))
         says('north', proposal, 'is still open')
         shutil.rmtree(folder)
-        checked('rotate', *again, '--withdraw', *WAIT)
+        checked('rotate', *again, '--withdraw', '--accept-loss', *WAIT)
         says('east', proposal, 'the new chronicle has retired')
     assert checked('chronicle', 'list', 'north', *WAIT).count('Withdrawn') == 2
     words = *adding('fogs', '0'), '--detach'

@@ -47,7 +47,7 @@ def rotated(h):
     second = rotation(NODE, edit('1.toml', '2.toml', ('"1"', '"2"')), '--grace', '0')
     for _ in range(2):  # it can be repeated although the node has moved on
         checked(*second)
-    checked(*rotation('log.toml', edit('log.toml', 'log-2.toml', ('acl = []', 'acl = [{ require = "readers" }]'))))
+    checked(*rotation('log.toml', edit('log.toml', 'log-2.toml', ('acl = []', 'acl = [{ require = "readers" }]')), '--empty'))
     for node in NODE, 'hosts/1', NODE + '/node.toml':
         assert sorted(generations(node)) == [('atlas', 'live'), ('log', 'live')]
         said = succeeds('doctor', node)
@@ -66,7 +66,7 @@ def newcomer(h):
     h.hosts.append(host)
     edit('log-2.toml', 'log-3.toml', ('[{ require = "readers" }]', '[{ require = "readers" }, { require = "readers" }]'),
          (h.hosts[1].address, host.address))
-    checked(*rotation('log-2.toml', 'log-3.toml'))
+    checked(*rotation('log-2.toml', 'log-3.toml', '--empty'))
     assert generations(str(host.folder)) == [('log', 'live')]
     assert succeeds('committee', str(host.folder)).count('every member votes') == 1
 

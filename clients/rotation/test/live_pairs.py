@@ -138,13 +138,13 @@ class Harbour:
 
     def change_setting(self) -> Change:
         file = self.compose_pledges(200)
-        return Change(lambda: proposed(*self.rotation('100.toml', file, '--propose', '--keep-state')),
+        return Change(lambda: proposed(*self.rotation('100.toml', file, '--propose')),
                       lambda: pledge(150) == 0 and checked('call', 'first', 'pledges', 'total', '{"name": "60"}', '--key', 'app.key').strip() == '60')
 
     def withdraw_rotation(self) -> Change:
         words = self.rotation('north', '--remove', 'crews', '--window', '1h')
         return Change(lambda: proposed(*words), lambda: [c['component'] for c in running()].count('atlas') == 1 and writes('app', 'crews', 'north') == 0,
-                      lambda: checked(*words, '--withdraw', *WAIT))
+                      lambda: checked(*words, '--withdraw', '--accept-loss', *WAIT))
 
     def make(self, changes: list[Change]) -> None:
         """Every agreed change holds."""

@@ -65,8 +65,8 @@ def measurements(h):
     both = edit('image-0.toml', 'both.toml', (f'"peer-tdx", mr_td = "{images[0]}"',
                 f'"peer-tdx-in", set = [{{ mr_td = "{images[0]}" }}, {{ mr_td = "{images[1]}" }}]'))
     assert 'measurements-added' in kinds('image-0.toml', both) and 'measurements-removed' in kinds(both, 'image-1.toml')
-    checked(*rotation('log.toml', 'image-0.toml'))
-    args = rotation('image-0.toml', 'image-1.toml', '--coalition', '0.toml')
+    checked(*rotation('log.toml', 'image-0.toml', '--empty'))
+    args = rotation('image-0.toml', 'image-1.toml', '--coalition', '0.toml', '--empty')
     checked(*args, '--until', 'publish')
     assert f'{images[0]} to {images[1]}' in entries('0.toml')[-1]['value']['text']
     append = ('log', 'stream', 'lines', 'append', '7', '--attest', 'tdx-0/attest.toml')
@@ -74,7 +74,7 @@ def measurements(h):
     checked(*args)
     checked('collection', 'write', 'image-1.toml', *append)
     assert ask('atlas', 'list', '0.toml')['cards'][0]['measurements']['mr_td'] == images[1]
-    fails(1, 'retired before', *rotation('image-1.toml', 'log.toml'))
+    fails(1, 'retired before', *rotation('image-1.toml', 'log.toml', '--empty'))
 
 
 def second_seal(h):
@@ -120,7 +120,7 @@ def founds_once(h):
     host.configure(['{ file = "../../once.toml" }'])
     host.start('--found')
     releases = host.folder / 'releases'
-    assert 'this last copy' in checked(*rotation(old, new, '--grace', '0', '--deliver',
+    assert 'this last copy' in checked(*rotation(old, new, '--empty', '--grace', '0', '--deliver',
                                                  f'test -e {releases}/$1 || cp -r $1 {releases}'))
     assert 'Founding' in (releases / 'to-twice/release.json').read_text()
     until(lambda: list(releases.glob('.founded-*')), 'the mark')
@@ -189,7 +189,7 @@ def rival(h):
 
     def admitting(name):
         new = edit(old, f'{name}.toml', ('acl = []', f'acl = [{{ require = "peers", peers = ["{host.peer}", "{key(name)}"] }}]'))
-        return rotation(old, new, '--deliver', 'cp -r "$1" hosts/contested/releases')
+        return rotation(old, new, '--empty', '--deliver', 'cp -r "$1" hosts/contested/releases')
 
     winner, slow, late = map(admitting, ('winner', 'slow', 'late'))
     checked(*slow, '--until', 'publish')

@@ -8,7 +8,7 @@ from rotation_bed import WAIT, Harbour, edit, fails, key, main, rotation
 from tap import PATIENCE
 
 WRITER = ('--key', 'writer.key', *WAIT)
-ROTATE = rotation('old.toml', 'new.toml')
+ROTATE = rotation('old.toml', 'new.toml', '--empty')
 ENTRIES = {'a': 'two\nlines', 'b\tc': '', '-d': '"Albatross" \\'}
 
 
@@ -32,12 +32,27 @@ def excluded(h):
     fails(2, '--component is missing', 'committee', '0.toml', '--recover')
 
 
+def unasked(h):
+    """no route leaves data behind without its word, and an organism's refusal does not advise that word"""
+    assert 'keeps the state' in checked(*rotation('old.toml', 'new.toml', '--dry-run'))
+    status, _, err = run(*rotation('old.toml', edit('new.toml', 'retyped.toml', ('"str>str"', '"str>u64"'))))
+    assert status == 1 and 'cannot be kept' in err and '--empty' not in err, err
+    fails(2, 'without its data', 'retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--key', 'operator.key')
+    edit('0.toml', 'ticks.toml', ('[atlas]', f'[almanac]\ninstance = "t"\n{h.committee}[atlas]'))
+    renewed = rotation('ticks.toml', edit('ticks.toml', 'ticks-2.toml', ('"one"', '"two"')), '--dry-run')
+    fails(1, 'the records of almanac cannot be kept', *renewed)
+    checked(*renewed, '--empty')
+    fails(1, 'lacks the module almanac', *rotation('ticks.toml', '0.toml', '--dry-run'))
+    checked(*rotation('ticks.toml', '0.toml', '--dry-run', '--retire', 'almanac'))
+
+
 def no_chronicle(h):
     """`rotate` and `advise` say that nobody is told, and `rotate` that the map starts empty"""
     for last in ('--dry-run',), ('--until', 'publish'):
         said = checked(*ROTATE, '--notes', 'Move today.', *last)
         assert 'no Chronicle' in said and '--notes' in said and 'berths starts empty' in said, said
     assert 'no Chronicle' not in checked(*rotation('0.toml', edit('0.toml', '1.toml', ('"one"', '"two"')), '--dry-run'))
+    fails(1, 'goes on only with --empty', *rotation('old.toml', 'new.toml'))
     fails(2, 'no Chronicle', 'advise', 'old.toml', 'Hello.', '--key', 'operator.key')
 
 
@@ -55,7 +70,7 @@ def left_behind(h):
 
 def carried(h):
     """a retired map is listed during its grace, and any text survives the copy"""
-    checked('retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--at', '2100-01-01T00:00:00Z',
+    checked('retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--empty', '--at', '2100-01-01T00:00:00Z',
             '--key', 'operator.key', *WAIT)
     fails(1, 'retired', 'put', 'old.toml', 'late', 'x', *WRITER)
     listing = checked('get', 'only-old.toml', '--null', *WRITER)
@@ -90,4 +105,4 @@ def two_deployments(h):
     assert ask('organism', 'new.toml')['organism_id'][:16] in checked('backup', 'hosts/0/node.toml', '-o', 'copy')
 
 
-main([excluded, no_chronicle, left_behind, carried, old_file, watched, two_deployments], size=1, bed=Standalone)
+main([excluded, unasked, no_chronicle, left_behind, carried, old_file, watched, two_deployments], size=1, bed=Standalone)

@@ -48,7 +48,9 @@ def running_successor() -> None:
     checked('atlas', 'publish', 'tides/handshake', *CARD)
     writes = lost_writes(checked('rotate', *words, '--withdraw', '--dry-run', *WAIT))
     checked('host', 'stop', 'east')
-    said = checked('rotate', *words, '--withdraw', *WAIT)
+    fails(1, 'nothing was withdrawn', 'rotate', *words, '--withdraw', *WAIT)
+    checked('atlas', 'publish', 'tides/handshake', *CARD)
+    said = checked('rotate', *words, '--withdraw', '--accept-loss', *WAIT)
     assert 'still accepts' not in said and lost_writes(said) >= writes > earlier, (said, writes, earlier)  # the Atlas writes by itself too
     fails(1, 'retired, replacement atlas', 'atlas', 'publish', 'tides/handshake', *CARD)
     checked('atlas', 'publish', 'site', *CARD)
@@ -68,7 +70,7 @@ def late_withdrawal() -> None:
     words = 'north', '--remove', 'tides', '--window', '0', *OPERATOR, '-o', 'less'
     proposal = begin(*words)
     checked('host', 'stop', 'east')
-    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--timeout', '4').out
+    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--accept-loss', '--timeout', '4').out
     says('north', proposal, '2 of the 3 members that are needed have confirmed')
     start('east')
     says('north', proposal, 'has retired')
@@ -84,7 +86,7 @@ def withheld_marker() -> None:
         says(name, proposal, 'is still open')
         memory = release(name, proposal).with_name('memory.json')
         memory.write_text(json.dumps({**json.loads(memory.read_text(encoding='utf-8')), 'has_signed': True}), encoding='utf-8')
-    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--timeout', '4').out
+    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--accept-loss', '--timeout', '4').out
     says('north', proposal, 'has signed the retirement of an old')
     retire = 'retire', 'winds/old/coalition.toml', 'atlas', '--reason', 'rotation', '--to', 'winds/new/coalition.toml:atlas', '--at', '2020-01-01T00:00:00Z'
     signatures = [checked(*retire, '--message', '--key', f'{name}/node.key').split()[-1] for name in ('north', 'south')]

@@ -65,12 +65,16 @@ def rotated():
 
 
 def emptied():
-    """owners are warned that a rotation without the data would admit the excluded writer again"""
+    """a rotation without the data must have the present writers in its file, and the owners are shown them"""
     new = edit('gated.toml', 'empty.toml', ('acl = [', 'acl = [{ require = "attestation", level = 0 }, '))
     words = 'rotate', 'north', new, '--propose', '--empty', *HEIR, '-o', 'empty'
+    fails(1, f'without --admit {peers["ann"]}', *words, *WAIT)
+    edit(new, new, (peers['ann'], peers['cat']))
+    fails(1, f'with --admit {peers["bob"]}', *words, *WAIT)
+    edit(new, new, (peers['cat'], peers['bob']))
     fails(3, 'host agree', *words, '--timeout', '2')
     shown = checked('host', 'agree', 'north', '--list')
-    assert 'FORGETS' in shown and f'first writer: {peers["ann"]}' in shown, shown
+    assert 'FORGETS' in shown and f'first writer: {peers["bob"]}' in shown, shown
     checked(*words, '--withdraw')
 
 

@@ -43,7 +43,7 @@ def die_in(step, args, kill):
 def rotate(h, edits, changes, story, *more, dying=False):
     """One rotation, and all that must hold after it."""
     old, new = f'{h.month}.toml', f'{h.month + 1}.toml'
-    args = rotation(old, edit(old, new, *edits), *more)
+    args = rotation(old, edit(old, new, *edits), '--empty', *more)
     h.month += 1
     assert ask('diff', old, new)['fingerprint_changes'] == changes
     planned = [e['step'] for e in map(json.loads, checked(*args, '--dry-run', '--json').splitlines())]

@@ -44,6 +44,7 @@ static void abandoned_rotate(const char *before, const char *after, char *folder
                                        .grace_ms = GRACE_MS,
                                        .timeout_ms = WAIT_MS,
                                        .until = until,
+                                       .empties = true,
                                        .report = abandoned_report,
                                        .deliver = abandoned_deliver,
                                        .arg = folder};

@@ -77,7 +77,8 @@ static void outage_set_up(void)
                                     .folder = FOLDER,         .keys = {&t.operator_, 1},
                                     .window_ms = &no_window,  .grace_ms = ROTATION_DAY_MS,
                                     .timeout_ms = TIMEOUT_MS, .until = ROTATION_RECORD,
-                                    .report = outage_report,  .deliver = outage_deliver};
+                                    .report = outage_report,  .deliver = outage_deliver,
+                                    .empties = true};
 }
 
 /** Ends with a run that has fewer waits than the outage needs, and so has no outage. */
@@ -99,7 +100,7 @@ static void outage_propose(unsigned wait)
     struct mk_proposal_record record;
 
     t.o.propose = true;
-    t.o.state = ROTATION_STATE_KEEP;
+    t.o.empties = false;
     t.waits_left = wait;
     if (rotation_run(&t.o, &t.h.fault) != ROTATION_PROPOSED)
         fail_msg("after an outage at wait %u: %s", wait, t.h.fault.text);

@@ -289,6 +289,7 @@ static void year_rotate(unsigned month)
                                  .grace_ms = ROTATION_DAY_MS,
                                  .timeout_ms = WAIT_MS,
                                  .until = ROTATION_RECORD,
+                                 .empties = true,
                                  .report = year_report,
                                  .deliver = year_deliver};
 

@@ -157,7 +157,7 @@ def rotate_payer(up, old, name, acl):
     with open(old) as file, open(new, 'w') as copy:
         copy.write(f'acl = [{acl}]\n' + re.sub(r'(?m)^acl .*\n', '', file.read()))
     key = os.path.join(up.dir, 'payer.operator.key')
-    status, out, err = run('rotate', old, new, '--key', key, '-o', os.path.join(up.dir, 'releases', name), '--window', 0, '--yes')
+    status, out, err = run('rotate', old, new, '--key', key, '-o', os.path.join(up.dir, 'releases', name), '--window', 0, '--empty', '--yes')
     assert status == 0, (out, err)
     return new
 

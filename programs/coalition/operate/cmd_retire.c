@@ -12,6 +12,7 @@
 #include "target.h"
 
 #include <coalition/retirement.h>
+#include <coalition/service.h>
 #include <internal/carry.h>
 #include <internal/libc.h>
 #include <mosaik/roster.h>
@@ -26,7 +27,7 @@ struct retire_input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
-    bool yes, keep_state;
+    bool yes, keep_state, empty;
     const char *reason, *to;
     struct mk_retirement_marker marker;
 };
@@ -101,9 +102,10 @@ static void retire_parse(struct retire_input *in, int argc, char **argv)
          "The replacement: a component of FILE, OTHER-FILE:COMPONENT, or an organism's stable id",
          .text = &in->to},
         {"keep-state", 0, NULL,
-         "The replacement takes over the data. `rotate --keep-state` prepares it, and prints this "
-         "command",
+         "The replacement takes over the data. `rotate` prepares it, and prints this command",
          .given = &in->keep_state},
+        {"empty", 0, NULL, "The replacement is the same organism, but without the data",
+         .given = &in->empty},
         OPTION_SIGNING_KEY(&in->signing,
                            "The operator's key, or the keys of a majority of the members, one "
                            "--key each; with trust = \"majority\" only those of a quorum"),
@@ -127,6 +129,8 @@ static void retire_parse(struct retire_input *in, int argc, char **argv)
                            retire_read_reason(in->reason) != mk_retirement_reason_Rotation))
         wrong_usage("--keep-state goes with --reason rotation and --to NEW-FILE:COMPONENT, and "
                     "without --at");
+    if (in->keep_state && in->empty)
+        wrong_usage("give either --keep-state or --empty");
     if (at != NULL && !retire_read_instant(&in->marker.effective_at, at))
         wrong_usage("--at is \"%s\"; it must be now, a time with its zone as 2030-01-31T12:00:00Z, "
                     "seq:N or tick:ALMANAC:N",
@@ -253,6 +257,16 @@ static int retire_commit(const struct retire_input *in, struct agent *a,
     return STATUS_DONE;
 }
 
+/* Clients follow to such a replacement. Some services move their own keys or records there. */
+static bool retire_empties(const struct retire_input *in, const struct component *c)
+{
+    const struct coa_service *s = c->organism != NULL ? c->organism->service : NULL;
+
+    return in->to != NULL && !in->keep_state && !c->is_module &&
+           mk_id_eq(&in->marker.replacement.v.stable_id, &c->reference.stable_id) &&
+           (s == NULL || (s->signs == NULL && !s->succeeds_itself));
+}
+
 static int retire_run(struct retire_input *in, struct agent *a)
 {
     struct mk_component_ref *next = &in->marker.replacement.v;
@@ -271,6 +285,11 @@ static int retire_run(struct retire_input *in, struct agent *a)
     if (next->deployment.some && mk_id_eq(&next->deployment.v, &c.reference.deployment))
         return complain(STATUS_USAGE,
                         "--to: %s is the deployment that retires; name its replacement", in->to);
+    if (retire_empties(in, &c) && !in->empty)
+        return complain(STATUS_USAGE,
+                        "%s would go on without its data, so nothing was changed; use `coalition "
+                        "rotate`, which keeps it",
+                        in->words.v[1]);
     if (!in->signing.message) {
         status =
             confirm(in->yes, "This permanently retires %s of %s.", in->words.v[1], in->words.v[0]);

@@ -41,7 +41,7 @@ struct rotate_input {
     const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
-    bool has_window, has_grace, end, keep_state, empty;
+    bool has_window, has_grace, end, keep_state;
     bool has_timeout, withdraw, uses_draft;
     struct rotate_draft draft;
     json_t *left_behind; /* for the first event; NULL once that is printed */
@@ -90,12 +90,10 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("--key is missing");
     if (in->o.folder[strspn(in->o.folder, "./")] == '\0')
         wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
-    if (in->keep_state && in->empty)
-        wrong_usage("give either --keep-state or --empty");
-    in->o.state = in->keep_state                            ? ROTATION_STATE_KEEP
-                  : in->empty                               ? ROTATION_STATE_EMPTY
-                  : in->o.propose || mk_os_is_interactive() ? ROTATION_STATE_PREFERRED
-                                                            : ROTATION_STATE_UNSTATED;
+    if (in->keep_state && in->o.empties)
+        wrong_usage("leave out --empty to keep the data");
+    if (in->o.accepts_loss && !in->withdraw)
+        wrong_usage("--accept-loss goes with --withdraw");
     in->reach.key = in->operators.files[0];
     in->o.before = in->words.v[0];
     in->o.after = in->words.v[1];
@@ -137,15 +135,18 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .given = &o->detach},
         {"withdraw", 0, NULL, "End the proposal that the same command has made",
          .given = &in->withdraw},
+        {"accept-loss", 0, NULL,
+         "With --withdraw: drop the writes that the new deployments have acknowledged",
+         .given = &o->accepts_loss},
         {"dry-run", 'n', NULL, "Print the steps, and change nothing", .given = &o->dry_run},
         {"until", 0, "STEP", "Stop after this step", .take = rotate_take_step, .to = &o->until},
         {"deliver", 0, "COMMAND",
          "A shell command that copies DIR, its $1, into `releases` of the nodes",
          .text = &in->deliver},
-        {"keep-state", 0, NULL,
-         "Organisms that are deployed again keep their data (the default on a terminal)",
+        {"keep-state", 0, NULL, "Keep the data, as it does without this option",
          .given = &in->keep_state},
-        {"empty", 0, NULL, "They start empty", .given = &in->empty},
+        {"empty", 0, NULL, "Start all that is deployed again without its data",
+         .given = &o->empties},
         {"window", 0, "DURATION",
          "How long old and new run side by side (default: 24h, or 0 if all data is kept)",
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
@@ -233,12 +234,6 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
              l->keeps_own_cards ? " in full: " ROTATION_CARDS_FATE
              : l->replaced      ? ", so its successor starts empty"
                                 : ", since it ends without a successor");
-    if (l->can_be_kept && in->o.state != ROTATION_STATE_EMPTY)
-        complain(STATUS_DONE,
-                 "warning: give --keep-state to keep the data of %s, or --empty to confirm this",
-                 l->name);
-    if (l->obstacle != NULL && in->o.state != ROTATION_STATE_EMPTY)
-        complain(STATUS_DONE, "warning: it cannot be kept: %s", l->obstacle);
     json_array_append_new(
         in->left_behind,
         json_pack("{s:s, s:o, s:b, s:o?, s:o?}", "component", l->name, "deployment",
@@ -382,7 +377,7 @@ static int rotate_change_writers(const struct rotate_input *in)
 {
     const struct rotate_draft *d = &in->draft;
 
-    if (in->empty || in->o.until != ROTATION_RECORD)
+    if (in->o.empties || in->o.until != ROTATION_RECORD)
         wrong_usage(
             "the organism is listed, so this is no rotation; leave out --empty and --until");
     return access_request_run(

@@ -157,7 +157,7 @@ static bool draft_must_adapt(struct rotate_draft *d, const struct rotation_optio
                mk_str_starts(request, "OLD NEW" DRAFT_GIVEN);
     if (coa_file_open(&old, target_openable(o->before), disk_loader(), NULL) == 0)
         must = old.alone == NULL || !mk_peer_eq(&old.alone->notes.operator.v, &o->keys.v[0].peer) ||
-               (o->state == ROTATION_STATE_KEEP && target_kind_of(o->before) != TARGET_FILE);
+               (!o->empties && target_kind_of(o->before) != TARGET_FILE);
     coa_coalition_file_done(&old);
     return must;
 }
@@ -184,7 +184,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
 
     if (status != 0)
         return status;
-    io->is_draft |= d->given.n > 0 && io->state == ROTATION_STATE_KEEP;
+    io->is_draft |= d->given.n > 0 && !io->empties;
     io->drafted_from = d->given.n > 0 ? io->after : NULL;
     io->lists_only = d->add.n + d->remove.n > 0;
     io->news_is_optional = draft_writes_new(d) && !io->lists_only && io->coalition == NULL;
@@ -209,6 +209,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
                                   disk_loader(), &d->arena, &fault) != 0)
             return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     }
+    io->former_operator = d->former_operator;
     io->loader = &d->files.base.loader;
     io->before = rotation_bundle_path(&d->files, ROTATION_OLD, &d->arena);
     io->after = rotation_bundle_path(&d->files, ROTATION_NEW, &d->arena);

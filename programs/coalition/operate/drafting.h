@@ -21,6 +21,12 @@ struct drafting {
 /** Sets a key of the new main file to that TOML value. table is "" for the top level. */
 int draft_set(struct drafting *x, const char *table, const char *key, const char *value);
 
+/* --- draft_module.c --------------------------------------------------------------------------- */
+
+/** If the new text names the WebAssembly module that an upgrade has put in force in `old`, makes it
+ * name the first one instead. */
+int draft_name_first_module(struct drafting *x, const struct coa_component *old);
+
 /* --- draft_acl.c ------------------------------------------------------------------------------ */
 
 /** Edits each list of peers in a table's ACL. MK_ENOTFOUND: it has none; MK_EEXISTS: none changes.

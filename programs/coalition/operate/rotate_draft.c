@@ -516,8 +516,12 @@ static int draft_from_given(struct drafting *x)
     if (rv == 0 && c.reference.has_version0)
         rv = rotation_ask_rosters(x->loop, &present, 1, x->known, x->o->timeout_ms, x->arena,
                                   &x->fault);
+    if (rv == 0 && x->o->is_draft && present.confirmed)
+        rv = draft_name_first_module(x, &c);
     if (rv != 0)
         return rv;
+    if (c.organism != NULL)
+        x->d->former_operator = c.organism->notes.operator;
     return x->o->is_draft && present.confirmed && !present.retired
                ? draft_put_committee(x, "", &present)
                : draft_put_operator(x, "", &present);

@@ -22,7 +22,8 @@ struct rotate_draft {
     const char *map; /* likewise, and the ACL gains the clause `map` with this name; or NULL */
     /* private */
     struct mk_str given; /* an organism file as NEW, if the draft starts from that; else empty */
-    struct rotation_bundle files; /* not saved yet */
+    struct mk_opt_peer former_operator; /* in the old file of that organism */
+    struct rotation_bundle files;       /* not saved yet */
     struct mk_str request;
     struct mk_arena arena;
 };

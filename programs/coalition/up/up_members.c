@@ -150,12 +150,12 @@ static const char *member_remedy(struct up *u, const struct child *c)
     if (!path_exists(up_node_file(u, c->name, "node.toml")))
         return INCOMPLETE;
     if (member_is_incompatible(c))
-        return "its types or commands have changed: use another --dir to start empty, or undo the "
-               "change and make it in a new revision (docs/reference/organisms.md#revisions)";
+        return "its types or commands have changed: undo the change and make it in a new revision "
+               "(docs/reference/organisms.md#revisions), or use another --dir for a second trial";
     if (member_has_edited_rule(c))
-        return "an edited rule would change past results: use another --dir to start empty, or "
-               "undo the edit and make it in a new revision "
-               "(docs/reference/organisms.md#revisions)";
+        return "an edited rule would change past results: undo the edit and make it in a new "
+               "revision (docs/reference/organisms.md#revisions), or use another --dir for a "
+               "second trial";
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";
     return "it keeps failing for this reason; the others continue while they are a majority";
@@ -182,7 +182,7 @@ static void member_report_downgrade(struct up *u, const struct child *c)
     u->downgraded = true;
     complain(STATUS_DONE,
              "the data of %s has a later revision than this program: put the newer code back, or "
-             "use another --dir to start empty (log: %s)",
+             "use another --dir for a second trial (log: %s)",
              c->name, c->log_path);
 }
 

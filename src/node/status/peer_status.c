@@ -411,9 +411,9 @@ static void peer_read_code(struct mk_peer_status *io)
     for (size_t i = 0; i < io->n_code; i++) {
         const json_t *o = json_array_get(list, i);
 
-        v[i] = (struct mk_reported_code){peer_text(o, "component"), peer_text(o, "why"),
-                                         peer_id(o, "deployment").v, mk_code_problem_of(o),
-                                         peer_says(o, "state", "fetching")};
+        v[i] = (struct mk_reported_code){peer_text(o, "component"),         peer_text(o, "why"),
+                                         peer_id(o, "deployment").v,        mk_code_problem_of(o),
+                                         peer_says(o, "state", "fetching"), peer_id(o, "module").v};
     }
     io->code = v;
 }

@@ -184,22 +184,22 @@ bool rotations_attempt(struct mk_env *e, struct planned *c)
     const char *folder = TEXT("attempt%u", c->attempt);
     int rv = 0;
 
-    r.o = (struct rotation_options){
-        .loop = e,
-        .before = TEXT("%s/old/%s", folder, file),
-        .after = TEXT("%s/new/%s", folder, file),
-        .folder = folder,
-        .window_ms = &c->window_ms,
-        .grace_ms = ROTATIONS_GRACE_MS,
-        .timeout_ms = ROTATIONS_TIMEOUT_MS,
-        .until = c->kind == WITHDRAW ? ROTATION_PUBLISH : ROTATION_RECORD,
-        .state = c->edit == CHANGE_SETTING ? ROTATION_STATE_KEEP : ROTATION_STATE_PREFERRED,
-        .report = rotations_report,
-        .arg = &r,
-        .propose = true,
-        .detach = c->detaches,
-        .is_draft = c->edit != CHANGE_SETTING,
-        .lists_only = r.which == ATLAS};
+    r.o =
+        (struct rotation_options){.loop = e,
+                                  .before = TEXT("%s/old/%s", folder, file),
+                                  .after = TEXT("%s/new/%s", folder, file),
+                                  .folder = folder,
+                                  .window_ms = &c->window_ms,
+                                  .grace_ms = ROTATIONS_GRACE_MS,
+                                  .timeout_ms = ROTATIONS_TIMEOUT_MS,
+                                  .until = c->kind == WITHDRAW ? ROTATION_PUBLISH : ROTATION_RECORD,
+                                  .report = rotations_report,
+                                  .arg = &r,
+                                  .propose = true,
+                                  .detach = c->detaches,
+                                  .is_draft = c->edit != CHANGE_SETTING,
+                                  .lists_only = r.which == ATLAS,
+                                  .accepts_loss = true};
     if (!c->is_withdrawing)
         rv = rotations_run(&r);
     if (rv == 0 && c->kind == WITHDRAW)
