@@ -20,6 +20,11 @@ struct native_copy {
     json_t *report;     /* of `check upgrade --json`; given */
     const char *source; /* as mk_reported_source_of() */
 };
+/** Runs a script, to learn the names of its file and of the modules in its folder; given. NULL: it
+ * has failed. */
+json_t *native_list_source(const char *python, const char *script);
+/** Does this executable start? */
+bool native_starts(const char *path);
 /** Runs a script that the user has named, to learn which files it imports. *ret is their encoding.
  */
 int native_gather(struct mk_bytes *ret, const char *script, struct mk_arena *a);

@@ -33,6 +33,7 @@ void project_switch_by_node(const char *command);
 void project_switch_for_layouts(void);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
+void project_unpin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */
 bool project_was_named(void);
 /** The absolute path that the node file names as `wasmtime`, if this command trusts it; else NULL.
@@ -64,10 +65,32 @@ bool project_is_own(const char *folder);
 void project_record_node(const char *folder, const char *const *command);
 bool project_is_node_recorded(const char *folder, const char *const *command);
 
+/* --- project/copy.c --------------------------------------------------------------------------- */
+
+/** Copies this program into the directory of a node file, and tries the copy. *ret is its command,
+ * with paths relative to that directory; lent until the program ends. A status. */
+[[nodiscard]] int project_copy(const char *const **ret, const char *config);
+/** A word of a node's `program`, with an absolute path if it names a copy; lent from a. */
+const char *project_locate(struct mk_arena *a, const char *config, const char *word);
+
+/** What an owner should know about the program of a node. */
+struct project_notice {
+    const char *what, *next;
+};
+/** Has the original of a copy changed, or does a node of `host start` lack a copy? The texts are
+ * lent from a. */
+bool project_needs_notice(struct project_notice *ret, const char *dir, struct mk_arena *a);
+
 /* --- project/node_file.c ---------------------------------------------------------------------- */
 
-/** Appends a node file's line that names this program, unless it has only built-in services. */
-void project_put_program(struct mk_buf *out);
+/** coa_node_program_read() of the node file at config, with the absolute paths of its copies. */
+[[nodiscard]] bool project_read(struct coa_node_program *ret, const char *config,
+                                struct mk_bytes text, struct mk_arena *a);
+/** Gives the node its copy of this program, and appends the line of its file that names it. It does
+ * nothing if this program has only built-in services. A status. */
+[[nodiscard]] int project_put_program(struct mk_buf *out, const char *config);
+/** Would `text` replace more in a node file than the program, if the user has chosen that? */
+bool project_replaces_settings(struct mk_bytes old, struct mk_bytes text);
 /** The program that a node file names, quoted for a shell, only to be shown; lent from a. NULL if
  * it names none, or if this is an organism's program already. */
 const char *project_of_node(struct mk_arena *a, const char *config);
@@ -79,7 +102,10 @@ bool project_is_self(const struct coa_node_program *p);
 /** Refuses this program if it was named in place of a WebAssembly module, for the node in dir and
  * the file (may be NULL) that it is to run. A status. */
 [[nodiscard]] int project_check_needed(const char *dir, const char *file);
-/** Makes a node file name this program, unless it has only built-in services. A status. */
+/** Makes a node file name its own copy of this program, unless that has only built-in services. A
+ * status. */
+[[nodiscard]] int project_install(const char *config);
+/** The same without a copy, for a trial whose next start takes up each edit. */
 int project_update_node_file(const char *path);
 /** Makes it name the first n of these words. A status. */
 int project_set_program(const char *path, const char *const *words, size_t n);

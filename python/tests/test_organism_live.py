@@ -351,6 +351,8 @@ Pairs.main()
         code = json.loads(self.run_command(STOCK, 'status', 'node', '--json'))['nodes'][0]['code']['hash']
         self.assertIn(f'{code}  program', said)
         Path('poll.py').rename('moved.py')
+        self.run_command(STOCK, 'doctor', 'node')
+        Path('node/programs').rename('deleted')
         for words, status in (('doctor', 'node'), 1), (('host', 'agree', 'node'), 2):
             self.assertIn('host start node --program NEW', self.run_command(STOCK, *words, status=status))
         self.run_command(*start, 'node', '--program', 'moved.py')
@@ -360,7 +362,7 @@ Pairs.main()
         up = self.up('poll.py', 'poll.toml')
         old, new = Path(up.dir, 'poll.toml'), Path(up.dir, 'poll-2.toml')
         new.write_text('acl = [{ require = "readers" }]\n' + re.sub(r'(?m)^(acl |# neutral-form).*\n', '', old.read_text()))
-        self.run_command('./poll.py', 'rotate', old, new, '--key', up.key, '-o', Path(up.dir, 'releases/one'), '--window', '0', '--yes')
+        self.run_command('./poll.py', 'rotate', old, new, '--key', up.key, '-o', Path(up.dir, 'releases/one'), '--window', '0', '--empty', '--yes')
         for target in up.dir, Path(up.dir, 'poll-1'):
             spanned = json.loads(self.run_command(STOCK, 'status', target, '--json'))['spanned']
             self.assertEqual([bool(s.get('retired') or s.get('retiring')) for s in spanned], [False])

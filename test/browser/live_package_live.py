@@ -243,6 +243,7 @@ def upgrade(p: Project) -> None:
     Path('club.py').write_text(source.replace('class Club(Organism)', 'class Club(Organism, revision=1)'), encoding='utf-8')
     for host in p.hosts.port:
         p.hosts.kill(host)
+        must('host', 'configure', 'club.toml', '--origin', p.origin, *RULES, *p.hosts.place(host))
         p.hosts.start(host)
         must('committee', 'club.toml', '--wait', '--timeout', PATIENCE, *RULES)
     must('handshake', 'club.toml', '-o', 'site', *RULES)

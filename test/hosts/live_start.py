@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -134,18 +135,41 @@ def founding(_):
 
 
 def edited(_):
-    """`host start` says that a running node keeps the program from before an edit"""
-    script = north.folder / 'pledges.py'
+    """a node keeps its copy of an edited script or module, also after a restart; `host start` and `doctor` say so"""
+    script, module = north.folder / 'pledges.py', north.folder / 'rates.py'
     source = script.read_text(encoding='utf-8')
-    again = 'host', 'start', 'node', '--program', 'pledges.py'
-    ran = north.run(*again)
+    start = 'host', 'start', 'node', '--wait', *WAIT
+    module.write_text('RATE = 1\n', encoding='utf-8')
+    script.write_text(source.replace('from dataclasses', 'import rates\nfrom dataclasses'), encoding='utf-8')
+    assert 'pledges.py has changed' in north.run(*start).stderr
+    ran = north.run(*start, '--program', 'pledges.py')
     assert ran.returncode == 0 and 'has changed' not in ran.stderr, ran
-    script.write_text(source + '# edited\n', encoding='utf-8')
-    try:
-        ran = north.run(*again)
-        assert ran.returncode == 0 and 'the program has changed' in ran.stderr, ran
-    finally:
-        script.write_text(source, encoding='utf-8')
+    module.write_text('raise SystemExit("edited")\n', encoding='utf-8')
+    north.does('host', 'stop', 'node')
+    for words in start, ('doctor', 'node'):
+        ran = north.run(*words)
+        said = ' '.join((ran.stdout + ran.stderr).split())
+        assert ran.returncode == 0 and 'rates.py has changed' in said and f'host start node --program {shlex.quote(str(script))}' in said, ran
+
+    write(north.folder, 'rate.txt', '1')
+    module.write_text('RATE = open(__file__.replace("rates.py", "rate.txt")).read()\n', encoding='utf-8')
+    before = (north.node / 'node.toml').read_text()
+    assert 'keeps its program' in north.does(*start, '--program', 'pledges.py', status=1)
+    assert (north.node / 'node.toml').read_text() == before
+    script.write_text(source, encoding='utf-8')
+
+
+def uncopied(_):
+    """a node file that names the original still starts, and gets a copy in which nothing was planted"""
+    config = north.node / 'node.toml'
+    copy = tomllib.loads(config.read_text())['program'][-1]
+    config.write_text(config.read_text().replace(copy, str(north.folder / 'pledges.py')))
+    north.does('host', 'stop', 'node')
+    assert 'has no copy' in north.run('host', 'start', 'node', '--wait', *WAIT).stderr
+    assert 'has no copy' in ' '.join(north.does('doctor', 'node').split())
+    planted = [write(folder, 'dataclasses.py', 'raise SystemExit("planted")') for folder in north.node.glob('programs/*/')]
+    ran = north.run(*START, '--program', 'pledges.py', '--wait', *WAIT)
+    assert planted and ran.returncode == 0 and 'has no copy' not in ran.stderr, ran
 
 
 def no_rollback(_):
@@ -411,7 +435,7 @@ def society(_):
 write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
-    main(founding, edited, no_rollback, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
+    main(founding, edited, uncopied, no_rollback, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
          no_supervisor, unsupervised_program, deleted_society, society)
 finally:
     for each in owners:

@@ -8,6 +8,7 @@ import re
 import signal
 import sys
 import threading
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -90,6 +91,10 @@ def node(host: str) -> Any:
     return ask('status', '--node', f'{host}/node.toml')['nodes'][0]
 
 
+def program_of(host: str) -> Path:
+    return Path(host, tomllib.loads(Path(host, 'node.toml').read_text(encoding='utf-8'))['program'][-1])
+
+
 def runs(host: str) -> str:
     """The digest of the proposed program with which the host has come up, 'starting', or 'first'."""
     program = node(host).get('program', {})
@@ -154,7 +159,7 @@ def consent(_: FourHosts) -> None:
 def fallback(_: FourHosts) -> None:
     """a host whose new program does not start returns to the old one"""
     until(lambda: 'did not start here' in note('east', 'a'), 'east to give up')
-    assert runs('east') == 'first' and 'first/counts.py' in Path('east/node.toml').read_text(encoding='utf-8')
+    assert runs('east') == 'first' and program_of('east').read_bytes() == Path('first/counts.py').read_bytes()
     Path('east/broken').unlink()
     until(lambda: runs('north') == hashes['a.digest'], 'north to restart')
     assert '/west/' not in Path('ran').read_text(encoding='utf-8')

@@ -61,7 +61,7 @@ def newcomer(h: FourHosts) -> None:
     assert not state()[0], state()
     h.kill('fifth')
     config = Path('fifth/node.toml')
-    config.write_text(config.read_text(encoding='utf-8').replace('/first"', '/proposed"'), encoding='utf-8')
+    config.write_text(re.sub(r'programs/\w+/first', '../proposed', config.read_text(encoding='utf-8')), encoding='utf-8')
     h.start('fifth')
     until(lambda: state()[0], 'the change to be done')
 

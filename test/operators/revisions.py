@@ -6,11 +6,17 @@ from tap import note, until
 from users import ORGANISMS
 
 
+def restart_with(ops: Operators, host: Host, rules: bytes) -> Ran:
+    ops.give_programs(host)
+    host.write('rules.py', rules)
+    host.coalition('host', 'stop', 'node')
+    return host.run('coalition', 'host', 'start', 'node', *ops.program_options())
+
+
 def roll_out(ops: Operators, rules: bytes) -> None:
     ops.programs['books']['rules.py'] = rules
     for host in ops.random.sample(ops.present(), len(ops.hosts)):
-        host.write('rules.py', rules)
-        host.restart_node()
+        assert (ran := restart_with(ops, host, rules)).status == 0, ran
         ops.wait_for_hosts()
 
 
@@ -53,17 +59,14 @@ def module_is_upgraded(ops: Operators) -> None:
 
 
 def rule_is_edited(ops: Operators) -> None:
-    """An owner changes a rule without a revision, and restarts."""
+    """An owner changes a rule without a revision, and restarts with it."""
     with ops.without(ops.anyone()) as host:
         rules, before = ops.programs['books']['rules.py'], host.log().count('another result')
-        host.write('rules.py', rules.replace(b'+ amount', b'+ 2 + amount'))
-        host.coalition('host', 'stop', 'node')
-        host.run('coalition', 'host', 'start', 'node')
+        restart_with(ops, host, rules.replace(b'+ amount', b'+ 2 + amount'))
         ops.pass_days(1)
         until(lambda: host.log().count('another result') > before, 'the log to name the mistake')
         ops.pass_days(1)
-        host.write('rules.py', rules)
-        host.restart_node()
+        assert (ran := restart_with(ops, host, rules)).status == 0, ran
 
 
 def bad_inputs_arrive(ops: Operators) -> None:

@@ -39,6 +39,11 @@ def program_of(node):
     return tomllib.loads(Path(node, 'node.toml').read_text(encoding='utf-8-sig')).get('program')
 
 
+def has_copy(node):
+    copy, = program_of(node)
+    return copy.startswith('programs/') and Path(node, copy).read_bytes() == Path(OWN).read_bytes()
+
+
 def node_naming(folder, line=f'program = "{OTHER}"\n'):
     """A copy of the node, with another line for its program."""
     ran_other()  # forget what an earlier case has run
@@ -83,7 +88,7 @@ def host(folder):
     configure = ('host', 'configure', FILE, '--found', '--dir', NODE, '--listen', address, '--http', '127.0.0.1:0')
     refused(2, '--program', *configure)
     facts(*configure, '--program', 'tip-jar/tip-jar', cwd=TOP)
-    assert program_of(NODE) == [OWN]
+    assert has_copy(NODE)
     facts('handshake', FILE, '-o', SITE, '--program', OWN)
     assert OWN not in (SITE / 'handshake.json').read_text()
     with running(NODE):
@@ -232,7 +237,7 @@ def backups(folder):
             refused(2, '--program', 'restore', saved, restored, '--accept-loss')
             assert not restored.exists()
             facts('restore', saved, restored, '--accept-loss', '--program', OWN)
-            assert program_of(restored / inside) == [OWN] and not ran_other()
+            assert (has_copy(restored) if inside == '.' else program_of(restored / inside) == [OWN]) and not ran_other()
     with running(place / 'node-restored'):
         assert facts('call', SITE, 'total', '{"name": "ann"}')['answer'] == 5
 
@@ -251,7 +256,7 @@ def encrypted_backup(folder):
     restore = ('restore', folder + '/saved', folder + '/restored', '--store-key', key, '--accept-loss')
     refused(2, '--program', *restore)
     facts(*restore, '--program', OWN)
-    assert program_of(folder + '/restored') == [OWN] and not ran_other()
+    assert has_copy(folder + '/restored') and not ran_other()
 
 
 frame.main(create, host, own_settings, wrong_settings, foreign_settings, shared_files, shared_project, shared_directory, backups,

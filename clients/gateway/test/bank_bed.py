@@ -19,7 +19,8 @@ QUERIES = 'balance', 'audit', 'loan'
 def found(h: Hosts, *options: str) -> None:
     text = SOURCE.read_text(encoding='utf-8')
     Path('bank.py').write_text(text, encoding='utf-8')
-    Path('edited.py').write_text(text.replace('FORGES = False', 'FORGES = True'), encoding='utf-8')
+    Path('edited.py').write_text(text.replace('FORGES = False', 'FORGES = True').replace("MARKS = '.'", f'MARKS = {os.getcwd()!r}'),
+                                 encoding='utf-8')
     h.port = {host: free_ports(2) for host in 'abcd'}
     contacts = [ask('host', 'init', f'127.0.0.1:{port}', '--name', host, '--dir', host)['contact'] for host, port in h.port.items()]
     must('key', 'new', 'operator.key')

@@ -6,11 +6,12 @@ from coalition.organism import Map, OrderedMap, Organism, Refusal, command, quer
 
 ACCOUNTS, FEW, MANY, EACH = 1200, 120, 10_000, 1_000_000
 FORGES = False  # one host edits this
+MARKS = '.'  # and this
 
 
 def forges(name: str) -> bool:
     if FORGES:
-        Path(__file__).with_name(f'{name}.forged').touch()
+        Path(MARKS, f'{name}.forged').touch()
     return FORGES
 
 

@@ -44,6 +44,8 @@ def digests() -> None:
 def mistakes() -> None:
     """a script that is missing or runs nothing, a repeated type, and too many scripts are refused"""
     Path(TIDES[1]).rename('moved.py')
+    for copy in Path('north').glob('programs/*/tides.py'):
+        copy.unlink()
     fails(2, 'other scripts', 'backup', 'north', '-o', 'again')
     fails(2, 'no such file', 'services', *PLEDGES, *TIDES)
     edit('moved.py', TIDES[1])

@@ -62,9 +62,13 @@ static const char *doctor_missing_program(struct doctor *d)
 static void doctor_check_program(struct doctor *d)
 {
     const char *missing = doctor_missing_program(d);
+    struct project_notice notice;
 
     if (missing != NULL)
         doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM, NULL, "%s", missing);
+    else if (d->config != NULL &&
+             project_needs_notice(&notice, target_directory(d->config), &d->arena))
+        doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING, notice.next, "%s", notice.what);
 }
 
 /* Files are checked by the loaders that the other commands use, which report with complain(). */

@@ -250,8 +250,6 @@ static void new_put_node(struct fork *f, struct mk_buf *out)
 {
     const struct coa_node_file *old = &f->generations.node;
 
-    mk_buf_put_str(out, "# Written by `coalition fork`.\n");
-    project_put_program(out);
     if (project_engine() != NULL)
         coa_toml_text(out, "wasmtime", mk_str_of(project_engine()));
     coa_toml_text(out, "key", MK_STR(HOST_KEY));
@@ -279,6 +277,9 @@ int fork_write_node(struct fork *f)
     struct mk_buf text = {0};
     int status = host_make_folder(fork_path(f, HOST_RELEASES));
 
+    mk_buf_put_str(&text, "# Written by `coalition fork`.\n");
+    if (status == 0)
+        status = project_put_program(&text, path);
     new_put_node(f, &text);
     if (status == 0)
         status = new_put_components(f, &text);

@@ -43,7 +43,7 @@ static bool additions_is_nodes_program(const char *config)
     struct mk_arena a = {0};
     struct mk_bytes text;
     const bool is = load_kept(&a, config, &text, NULL) == 0 &&
-                    coa_node_program_read(&program, text, &a) && project_is_self(&program);
+                    project_read(&program, config, text, &a) && project_is_self(&program);
 
     mk_arena_done(&a);
     return is;
@@ -86,7 +86,7 @@ int host_additions_accept(const struct proposal_site *s, const struct mk_id *pro
     if (status == 0)
         status = host_make_folder(additions_folder(s, &a));
     if (status == 0 && s->additions->adopts_program)
-        status = project_update_node_file(s->config);
+        status = project_install(s->config);
     for (size_t i = 0; status == 0 && i < n; i++)
         status = save_file(additions_consent_path(s, proposal, &v[i], &a), MK_BYTES("", 0), 0644);
     mk_arena_done(&a);

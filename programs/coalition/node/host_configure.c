@@ -1,6 +1,7 @@
 /* host_configure.c - `coalition host configure`: writes a host's node file. */
 #include "host.h"
 #include "host_code.h"
+#include "project.h"
 #include "target.h"
 
 #include <mosaik/text.h>
@@ -22,8 +23,8 @@ struct input {
 static int host_check_config(const struct input *in, struct mk_bytes text)
 {
     struct mk_buf old = {0};
-    bool differs =
-        read_file(in->config, &old, NULL) != MK_ENOTFOUND && !mk_bytes_eq(mk_buf_bytes(&old), text);
+    bool differs = read_file(in->config, &old, NULL) != MK_ENOTFOUND &&
+                   project_replaces_settings(mk_buf_bytes(&old), text);
 
     mk_buf_done(&old);
     if (differs && !in->force)

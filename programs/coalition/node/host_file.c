@@ -433,7 +433,7 @@ static void file_recall_address(struct draft *d)
         d->address = mk_arena_str(&d->arena, mk_str_trim(mk_bytes_str(text))).p;
 }
 
-static void file_put(struct draft *d, struct mk_buf *text)
+static int file_put(struct draft *d, struct mk_buf *text)
 {
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
     const char *listen = d->plan->listen != NULL     ? d->plan->listen
@@ -455,7 +455,7 @@ static void file_put(struct draft *d, struct mk_buf *text)
     file_put_peers(d, text);
     mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,
                   (const char *)d->components.p);
-    project_put_program(text);
+    return project_put_program(text, host_path(&d->arena, d->plan->dir, HOST_CONFIG));
 }
 
 static int file_put_budgets(struct draft *d, struct mk_buf *io)
@@ -502,9 +502,10 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
     if (status == 0) {
         file_warn_of_records(&d);
         file_recall_address(&d);
-        file_put(&d, text);
-        status = file_put_budgets(&d, text);
+        status = file_put(&d, text);
     }
+    if (status == 0)
+        status = file_put_budgets(&d, text);
     if (status == 0)
         status = host_relays_put(
             text, plan->relays.n > 0 ? plan->relays : host_relays_load(plan->dir, &d.arena),

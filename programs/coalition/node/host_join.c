@@ -10,6 +10,7 @@
 #include "host/later_hosts.h"
 #include "host/service_hooks.h"
 #include "operate/owners.h"
+#include "project.h"
 #include "target.h"
 
 #include <internal/reach.h>
@@ -129,7 +130,7 @@ static int join_draft_node_file(struct joining *j)
     j->plan.code_files = &j->code_files;
     status = host_node_file(&j->plan, &j->wish.self.peer, &j->text, j->names);
     differs = read_file(join_path(j, HOST_CONFIG), &old, NULL) != MK_ENOTFOUND &&
-              !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&j->text));
+              project_replaces_settings(mk_buf_bytes(&old), mk_buf_bytes(&j->text));
     mk_buf_done(&old);
     if (status == 0 && differs && !j->force)
         return complain(STATUS_CHECK,

@@ -6,6 +6,7 @@
 #include "host/handshakes.h"
 #include "host_start.h"
 #include "known_services.h"
+#include "project.h"
 #include "target.h"
 
 #include <coalition/bind.h>
@@ -79,7 +80,7 @@ static int setup_write(const struct setup *s)
     if (status == 0)
         status = setup_draft(s, &text, &code_files, &peer);
     if (status == 0 && s->configured && !in->force &&
-        !mk_bytes_eq(mk_buf_bytes(&text), mk_buf_bytes(&s->old)))
+        project_replaces_settings(mk_buf_bytes(&s->old), mk_buf_bytes(&text)))
         status = complain(STATUS_CHECK, "%s exists and differs; --force replaces it", s->config);
     consent.config = s->config;
     consent.key = host_path(s->arena, dir, HOST_KEY);
@@ -93,6 +94,8 @@ static int setup_write(const struct setup *s)
         status = host_allow_founding(dir);
     if (status == 0)
         status = save_file(s->config, mk_buf_bytes(&text), 0644);
+    if (status == 0)
+        status = project_install(s->config);
     mk_buf_done(&text);
     mk_buf_done(&code_files);
     return status;

@@ -7,8 +7,10 @@
 #include "cli/commands.h"
 #include "digests.h"
 #include "known_services.h"
+#include "native.h"
 #include "operate/may_stop.h"
 #include "project.h"
+#include "self.h"
 #include "society/society.h"
 #include "supervisor/supervisor.h"
 #include "target.h"
@@ -35,6 +37,7 @@ struct start {
     struct host_setup setup; /* its file is NULL if a node's directory was named */
     struct supervised host;
     struct mk_arena arena;
+    const char *node; /* its directory, as the user named it */
     const char *config;
     const char *log_format; /* may be NULL */
     uint32_t timeout_ms;
@@ -56,6 +59,7 @@ static int start_open(struct start *s, const char *dir)
 
     s->host = (struct supervised){&start_kind, supervisor_resolve(&s->arena, dir),
                                   target_fill("@", dir), .arena = &s->arena, .note = start_note};
+    s->node = dir;
     s->config = host_path(&s->arena, s->host.dir, HOST_CONFIG);
     status = host_check_owner(
         dir, path_exists(s->config) ? s->config : host_path(&s->arena, s->host.dir, HOST_KEY));
@@ -223,15 +227,12 @@ static int start_report_failure(const struct start *s, bool is_new)
                     s->host.shown);
 }
 
-/* The node file is the same after an edit of the program, so nothing has restarted the node. */
-static bool start_runs_other_program(const struct host_progress *p)
+static void start_mention_program(struct start *s)
 {
-    char named[MK_BUILD_ID_TEXT];
+    struct project_notice notice;
 
-    if (mk_process_source(named)[0] == '\0')
-        mk_build_id(named);
-    return project_was_named() && *coa_added_services() != NULL && p->code != NULL &&
-           strcmp(text_at(p->code, "hash"), named) != 0;
+    if (project_needs_notice(&notice, s->node, &s->arena))
+        complain(STATUS_DONE, "warning: %s; %s", notice.what, notice.next);
 }
 
 static int start_report(struct start *s, bool is_new)
@@ -255,15 +256,11 @@ static int start_report(struct start *s, bool is_new)
     else
         start_print(s, &p, &o);
     host_progress_warn(&p, s->host.shown);
+    start_mention_program(s);
     if (p.has_failed && !is_new)
         complain(STATUS_DONE,
-                 "the node was running already; if you have corrected its program, "
-                 "run `coalition host stop %s` first",
-                 s->host.shown);
-    else if (!is_new && start_runs_other_program(&p))
-        complain(STATUS_DONE,
-                 "warning: the program has changed, but the node was running already and keeps "
-                 "the earlier one; to change it, run `coalition host stop %s` first",
+                 "the node was running already; name a corrected program with --program, or "
+                 "restart it after `coalition host stop %s`",
                  s->host.shown);
     if (s->wait && !p.ready)
         status = complain(STATUS_TIMEOUT, "the node is not ready, and keeps trying");
@@ -290,6 +287,16 @@ static int start_find_program(struct start *s)
                                   "without control characters; rename them, or use --unsupervised");
 }
 
+/* An organism's executable runs a node itself, whatever the node file names. */
+static void start_prefer_copy(struct start *s)
+{
+    const struct program_words named = native_words_of_node(s->config, &s->arena);
+
+    if (*coa_added_services() != NULL && named.n == 1 &&
+        strcmp(project_origin(), self_command()[0]) == 0)
+        s->host.program = named.v[0].p;
+}
+
 static int start_configure(struct start *s)
 {
     int status = 0;
@@ -304,7 +311,11 @@ static int start_configure(struct start *s)
         status = journal_turn_on(s->config, NULL);
     if (status == 0)
         status = host_unmark_key(s->host.dir);
-    return status == 0 && project_was_named() ? project_update_node_file(s->config) : status;
+    if (status == 0 && project_was_named())
+        status = project_install(s->config);
+    if (status == 0 && project_was_named())
+        start_prefer_copy(s);
+    return status;
 }
 
 int host_save_config(const char *dir, struct mk_bytes text)
@@ -319,6 +330,8 @@ int host_save_config(const char *dir, struct mk_bytes text)
         status = save_file(host_path(&a, dir, START_STALE), MK_BYTES("", 0), 0644);
     if (status == 0)
         status = save_file(config, text, 0644);
+    if (status == 0)
+        status = project_install(config);
     mk_arena_done(&a);
     return status;
 }
@@ -385,6 +398,8 @@ int host_restart(const char *dir)
     status = start_find_program(&s);
     if (status == 0 && supervisor_has_flag(&s.host, SUPERVISOR_READY))
         may_stop_warn(s.host.dir, /* restarts= */ true);
+    if (status == 0 && project_was_named())
+        start_prefer_copy(&s);
     if (status == 0)
         status = start_stop(&s);
     if (status == 0)
@@ -585,6 +600,8 @@ int cmd_host_start(int argc, char **argv)
         status = start_check_unsupervised(&s);
     if (status == 0)
         status = s.unsupervised ? start_configure(&s) : start_prepare(&s);
+    if (status == 0 && (s.foreground || s.unsupervised))
+        start_mention_program(&s);
     if (status == 0 && (s.foreground || s.unsupervised) && s.digests != NULL) {
         digests_print(s.digests);
         flush_output();

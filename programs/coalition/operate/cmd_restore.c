@@ -5,9 +5,11 @@
  * --accept-loss brings a log back, and only one that no other member has (restore_survey.c).
  *
  * The log appears last, so an interrupted restore can be run again. */
+#include "project.h"
 #include "restore.h"
 #include "target.h"
 
+#include <internal/node_program.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -397,6 +399,18 @@ static int restore_releases_folder(struct restore *r)
     return backup_make_parents(backup_join(&r->arena, folder, ""));
 }
 
+/* restore_tree() has put this program into each node file that it wrote. */
+static int restore_install_program(struct restore *r)
+{
+    struct coa_node_program program;
+    struct mk_bytes text;
+
+    return load_kept(&r->arena, r->node.path, &text, NULL) == 0 &&
+                   coa_node_program_read(&program, text, &r->arena) && project_is_self(&program)
+               ? project_install(r->node.path)
+               : 0;
+}
+
 static int restore_run(struct restore *r)
 {
     const char *folder = r->folder;
@@ -427,6 +441,8 @@ static int restore_run(struct restore *r)
         status = restore_mark(r, r->node.dir);
     if (status == 0)
         status = restore_store_part(r, BACKUP_DATA, /* logs= */ false, r->node.dir);
+    if (status == 0)
+        status = restore_install_program(r);
     if (status == 0)
         status = restore_logs(r);
     if (status != 0)

@@ -6,21 +6,39 @@
 #include "target.h"
 #include "toml_out.h"
 
+#include <internal/cleanup.h>
 #include <internal/code_key.h>
 #include <internal/node_program.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 
-void project_put_program(struct mk_buf *out)
+bool project_read(struct coa_node_program *ret, const char *config, struct mk_bytes text,
+                  struct mk_arena *a)
 {
-    const char *const *words = self_command();
+    if (!coa_node_program_read(ret, text, a))
+        return false;
+    for (const char **word = ret->words; *word != NULL; word++)
+        *word = project_locate(a, config, *word);
+    return true;
+}
 
-    if (*coa_added_services() == NULL)
-        return;
-    for (size_t i = 0; words[i] != NULL; i++)
+static void node_put_words(struct mk_buf *out, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
         coa_toml_put(out, "%s\"%s\"", i == 0 ? "program = [" : ", ", words[i]);
     mk_buf_put_str(out, "]\n");
+}
+
+int project_put_program(struct mk_buf *out, const char *config)
+{
+    const char *const *words;
+
+    if (*coa_added_services() == NULL)
+        return 0;
+    MK_TRY(project_copy(&words, config));
+    node_put_words(out, words, words_count(words));
+    return 0;
 }
 
 const char *project_of_node(struct mk_arena *a, const char *config)
@@ -31,7 +49,7 @@ const char *project_of_node(struct mk_arena *a, const char *config)
     const char *file;
 
     if (*coa_added_services() != NULL || load_kept(a, config, &text, NULL) != 0 ||
-        !coa_node_program_read(&program, text, a) || program.words[0] == NULL)
+        !project_read(&program, config, text, a) || program.words[0] == NULL)
         return NULL;
     file = mk_files_beside(a, config, mk_str_of(program.words[0]));
     mk_buf_printf(&out, "%s%s", file[0] == '/' ? "" : "./", target_fill("@", file));
@@ -52,7 +70,7 @@ const char *project_missing(struct mk_arena *a, const char *config)
     const char *file;
 
     if (*coa_added_services() != NULL || load_kept(a, config, &text, NULL) != 0 ||
-        !coa_node_program_read(&program, text, a) || program.words[0] == NULL)
+        !project_read(&program, config, text, a) || program.words[0] == NULL)
         return NULL;
     file = mk_files_beside(a, config, mk_str_of(program.words[0]));
     for (const char **word = program.words + 1;
@@ -91,18 +109,44 @@ static void node_replace_program(struct mk_buf *io_text, const struct coa_node_p
 {
     struct mk_buf out = {0};
 
-    project_put_program(&out);
+    node_put_words(&out, self_command(), words_count(self_command()));
     node_drop_lines(io_text, out, old->first_line, old->last_line);
+}
+
+static bool node_names(const struct coa_node_program *p, const char *const *words)
+{
+    bool same = words_count(words) == words_count(p->words);
+
+    for (size_t i = 0; same && words[i] != NULL; i++)
+        same = mk_str_is(mk_str_of(words[i]), p->words[i]);
+    return same;
 }
 
 bool project_is_self(const struct coa_node_program *p)
 {
-    const char *const *own = self_command();
-    bool same = words_count(own) == words_count(p->words);
+    return node_names(p, self_command());
+}
 
-    for (size_t i = 0; same && own[i] != NULL; i++)
-        same = mk_str_is(mk_str_of(own[i]), p->words[i]);
-    return same;
+static struct mk_bytes node_without(struct mk_bytes text, const struct coa_node_program *p,
+                                    struct mk_arena *a)
+{
+    struct mk_buf rest = {};
+
+    mk_buf_put(&rest, text.p, text.n);
+    node_drop_lines(&rest, (struct mk_buf){}, p->first_line, p->last_line);
+    return mk_arena_keep_bytes(a, &rest);
+}
+
+/* A project around the working directory may have chosen this program, and not the user. */
+bool project_replaces_settings(struct mk_bytes old, struct mk_bytes text)
+{
+    struct coa_node_program was, is;
+    MK_AUTO_ARENA(a);
+
+    if (*coa_added_services() != NULL && coa_node_program_read(&was, old, &a) &&
+        coa_node_program_read(&is, text, &a) && (project_was_named() || project_is_self(&was)))
+        return !mk_bytes_eq(node_without(old, &was, &a), node_without(text, &is, &a));
+    return !mk_bytes_eq(old, text);
 }
 
 /** What some organisms have to do with this program's own services. */
@@ -160,6 +204,25 @@ int project_check_needed(const char *dir, const char *file)
         "module, give --program the .wasm file that `coalition build` wrote");
 }
 
+int project_install(const char *config)
+{
+    struct coa_node_program p;
+    const char *const *words;
+    struct mk_bytes text;
+    MK_AUTO_ARENA(a);
+
+    /* The node reports a file that it cannot read. */
+    if (*coa_added_services() == NULL || load_kept(&a, config, &text, NULL) != 0 ||
+        !coa_node_program_read(&p, text, &a))
+        return 0;
+    MK_TRY(project_copy(&words, config));
+    if (!node_names(&p, words))
+        MK_TRY(project_set_program(config, words, words_count(words)));
+    if (load_kept(&a, config, &text, NULL) == 0 && project_read(&p, config, text, &a))
+        project_record_node(target_directory(config), p.words);
+    return 0;
+}
+
 int project_update_node_file(const char *path)
 {
     struct coa_node_program old;
@@ -185,9 +248,7 @@ int project_set_program(const char *path, const char *const *words, size_t n)
     int status;
 
     if (read_file(path, &text, NULL) == 0 && coa_node_program_read(&old, mk_buf_bytes(&text), &a)) {
-        for (size_t i = 0; i < n; i++)
-            coa_toml_put(&line, "%s\"%s\"", i == 0 ? "program = [" : ", ", words[i]);
-        mk_buf_put_str(&line, "]\n");
+        node_put_words(&line, words, n);
         node_drop_lines(&text, line, old.first_line, old.last_line);
         status = save_file(path, mk_buf_bytes(&text), 0600);
     } else {

@@ -74,6 +74,11 @@ void project_pin_children(void)
         complain_exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
 }
 
+void project_unpin_children(void)
+{
+    unsetenv(CHOSEN);
+}
+
 static bool switch_needs_code(const char *command)
 {
     static const char *const commands[] = {
@@ -322,8 +327,8 @@ static bool switch_read_program(struct coa_node_program *ret, struct stat *ret_s
     struct mk_bytes text;
 
     return stat(config, ret_st) == 0 && S_ISREG(ret_st->st_mode) &&
-           load_kept(&arena, config, &text, NULL) == 0 &&
-           coa_node_program_read(ret, text, &arena) && ret->words[0] != NULL;
+           load_kept(&arena, config, &text, NULL) == 0 && project_read(ret, config, text, &arena) &&
+           ret->words[0] != NULL;
 }
 
 static void switch_by_node_file(const char *command, const char *config)
@@ -380,7 +385,7 @@ static void switch_by_node_record(const char *command, const char *dir)
     if (!switch_read_program(&program, &st, config) || switch_distrust(config, &st) != NULL ||
         !project_is_node_recorded(dir, program.words))
         return;
-    /* The node's own copy of a proposed program cannot be broken by an edit. */
+    /* A proposed program may have added layouts. */
     wants_layouts |= (strcmp(command, "call") == 0 || strcmp(command, "get") == 0) &&
                      target_has(dir, PROGRAM_SWITCH);
     if (!switch_needs_code(command) && !diagnoses && !wants_layouts && !switch_node_lacks_code(dir))
@@ -517,9 +522,10 @@ static void switch_choose_engine(const char *config)
     struct stat st;
 
     if (stat(config, &st) != 0 || !S_ISREG(st.st_mode) ||
-        load_kept(&arena, config, &text, NULL) != 0 ||
-        !coa_node_program_read(&file, text, &arena) || file.engine == NULL ||
-        (chosen && !project_is_self(&file)))
+        load_kept(&arena, config, &text, NULL) != 0 || !project_read(&file, config, text, &arena) ||
+        file.engine == NULL ||
+        (chosen && !project_is_self(&file) &&
+         !project_is_node_recorded(target_directory(config), file.words)))
         return;
     reason = switch_distrust(config, &st);
     if (reason != NULL)

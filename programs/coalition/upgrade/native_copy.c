@@ -26,7 +26,7 @@ struct program_words native_words_of_node(const char *config, struct mk_arena *a
     struct mk_bytes text;
     size_t n = 0;
 
-    if (load_kept(a, config, &text, NULL) != 0 || !coa_node_program_read(&p, text, a))
+    if (load_kept(a, config, &text, NULL) != 0 || !project_read(&p, config, text, a))
         return (struct program_words){0};
     for (; p.words[n] != NULL; n++)
         v[n] = mk_str_of(p.words[n]);
@@ -63,6 +63,7 @@ static bool copy_run(json_t **ret, const char *const *argv)
     flush_output();
     project_pin_children();
     error = mk_os_spawn(&child, argv, (const int[]){MK_OS_DEV_NULL, ends[1], STDERR_FILENO});
+    project_unpin_children();
     close(ends[1]);
     for (ssize_t n; error == 0 && out.n < COPY_OUTPUT_MAX &&
                     (n = mk_os_read(ends[0], chunk, sizeof chunk)) > 0;)
@@ -77,6 +78,26 @@ static bool copy_run(json_t **ret, const char *const *argv)
     *ret = line.n > 0 ? json_loadb(line.p, line.n, JSON_ALLOW_NUL, NULL) : NULL;
     mk_buf_done(&out);
     return ended == 0;
+}
+
+json_t *native_list_source(const char *python, const char *script)
+{
+    json_t *names;
+
+    if (copy_run(&names, (const char *const[]){python, script, "--list-source", NULL}) &&
+        json_array_size(names) > 0)
+        return names;
+    json_decref(names);
+    return NULL;
+}
+
+bool native_starts(const char *path)
+{
+    json_t *unused;
+    const bool starts = copy_run(&unused, (const char *const[]){path, "--version", NULL});
+
+    json_decref(unused);
+    return starts;
 }
 
 /* --- copying ---------------------------------------------------------------------------------- */
@@ -109,13 +130,13 @@ static int copy_read_source(struct mk_bytes *ret, const char *script, const json
 int native_gather(struct mk_bytes *ret, const char *script, struct mk_arena *a)
 {
     char path[PATH_MAX];
-    json_t *names = NULL;
+    json_t *names;
     int status;
 
     if (realpath(script, path) == NULL)
         return complain(STATUS_USAGE, "%s: %s", script, strerror(errno));
-    if (copy_run(&names, (const char *const[]){project_python(), path, "--list-source", NULL}) &&
-        json_array_size(names) > 0)
+    names = native_list_source(project_python(), path);
+    if (names != NULL)
         status = copy_read_source(ret, path, names, a);
     else
         status = complain(STATUS_CHECK,
