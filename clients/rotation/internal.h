@@ -162,7 +162,7 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb);
 
 /* --- writers.c -------------------------------------------------------------------------------- */
 
-/** MK_EREFUSED if the new file of m would change its writers as a side effect. */
+/** MK_EREFUSED if the new file of m would change its writers or readers as a side effect. */
 [[nodiscard]] int rotation_check_writers(struct rotation *r, const struct rotation_move *m);
 
 /* --- committees.c ----------------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-/* writers.c - refuses a new file that would undo changes of an organism's writers.
+/* writers.c - refuses a new file that would change an organism's writers or readers unasked.
  *
  * People make that file by repeating their first `compose`, which knows nothing of the keys that
  * were admitted or excluded since, by the log or by a rotation. */
@@ -111,6 +111,12 @@ int rotation_check_writers(struct rotation *r, const struct rotation_move *m)
                         "%s would change who may write to %s, so nothing was changed; compose it "
                         "with %s, and change the writers separately",
                         rotation_file_to_edit(r), c.old->label.p, writers_kind_of(r, c.old->acl));
+    if (c.changes_settings && mk_acl_gates_readers(c.old->acl) != mk_acl_gates_readers(c.new->acl))
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "%s would change who may read %s, so nothing was changed; compose it %s "
+                        "--public, and change the readers separately",
+                        rotation_file_to_edit(r), c.old->label.p,
+                        mk_acl_gates_readers(c.old->acl) ? "without" : "with");
     if (before == NULL || after == NULL || (c.keeps_log && !c.changes_settings))
         return 0;
     c.before = c.present = *before;

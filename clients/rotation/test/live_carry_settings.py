@@ -34,12 +34,13 @@ def founding() -> None:
 
 
 def refusals() -> None:
-    """new settings need a proposal, and must not change the writers too"""
+    """new settings need a proposal, and must not change the writers or the readers too"""
     fails(1, 'add --propose', 'rotate', *CHANGE, '--dry-run')
-    for admit, advice in (guest := key('guest'), f'without --admit {guest}'), ('all', 'neither --admit all'):
-        checked('compose', 'organism', 'pledges', './pledges', '--set=limit = 200', '--admit', admit, *OPERATOR,
-                '--hosts', *(f'{name}.host' for name in OWNERS), '-o', f'{admit}.toml')
-        fails(1, advice, 'rotate', 'north', f'{admit}.toml', '--propose', *OPERATOR, '-o', 'writers', *WAIT)
+    guest = key('guest')
+    for option, advice in (f'--admit={guest}', f'without --admit {guest}'), ('--admit=all', 'neither --admit all'), ('--public', 'without --public'):
+        checked('compose', 'organism', 'pledges', './pledges', '--set=limit = 200', option, *OPERATOR,
+                '--hosts', *(f'{name}.host' for name in OWNERS), '-o', f'{option[2:]}.toml')
+        fails(1, advice, 'rotate', 'north', f'{option[2:]}.toml', '--propose', *OPERATOR, '-o', 'writers', *WAIT)
 
 
 def kept() -> None:
