@@ -26,7 +26,7 @@ organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/downloa
 organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/explain.c', 'data/errors.c')
-organisms_src += files('directory/commit_hook.c', 'directory/mandate_edit.c', 'tools/hook_warning.c')
+organisms_src += files('directory/client_settings.c', 'directory/commit_hook.c', 'directory/mandate_edit.c', 'tools/hook_warning.c')
 organisms_src += files('calls/last_copy.c', 'calls/outage.c', 'directory/kept.c', 'tools/answers.c', 'tools/copies.c', 'tools/offline.c',
   'tools/tasks/cited.c', 'tools/tasks/context.c', 'tools/tasks/heads.c')
 organisms_live += {'gateway_offline_reads': files('test/live_offline_reads.py')}

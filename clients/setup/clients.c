@@ -1,7 +1,7 @@
 /* clients.c - where each coding agent keeps its settings, and what `agent setup` puts there.
  *
  * An entry or a hook is recognised by the agent directory that it names. So no record of a setup is
- * kept, an entry that was pasted by hand is adopted, and what the user added to it stays. */
+ * needed, an entry that was pasted by hand is adopted, and what the user added to it stays. */
 #include "setup/plan.h"
 
 #include "gateway/data/folder.h"
@@ -211,6 +211,7 @@ static void clients_server(struct client *c, struct setup_file *f, const char *k
 
     c->server = clients_server_name(c, servers);
     c->entry = (struct setup_entry){f, key, c->server};
+    f->has_entry = true;
     old = json_object_get(servers, c->server);
     if (p->undo) {
         if (old != NULL)
@@ -502,6 +503,8 @@ void setup_plan_client(struct setup_plan *p, const char *name)
             continue;
         c.title = known[i].title;
         known[i].plan(&c);
+        p->client = name;
+        p->root = c.in_project ? setup_project_root(p->tool) : NULL;
         if (c.in_project && !p->undo && !p->unattended && p->status == 0)
             clients_warn_of_tracked_files(&c);
         setup_plan_options(p, &c.entry);

@@ -34,9 +34,8 @@
 /* For hooks that run often: it starts only grep while the call is in place. */
 #define HOOKS_QUICK_GUARD "grep -qs /" DOOR_HOOK_CHECKS " \"${0%/*}/pre-commit\" || " HOOKS_GUARD
 /* git passes a commit of zeros for a new worktree. A failure here must not fail its creation. */
-#define HOOKS_WORKTREE "coalition-new-worktree"
 #define HOOKS_ON_WORKTREE \
-    "case $1 in *[!0]*) ;; *) (" HOOKS_FIND(HOOKS_WORKTREE) " || sh \"$f\") || true ;; esac\n"
+    "case $1 in *[!0]*) ;; *) (" HOOKS_FIND(DOOR_HOOK_WORKTREE) " || sh \"$f\") || true ;; esac\n"
 /* pre-commit renames the hook that it finds to pre-commit.legacy, and calls that. */
 #define HOOKS_CHAIN "k=\"${0%.legacy}" HOOKS_KEPT "\"; [ ! -x \"$k\" ] || exec \"$k\" \"$@\"\n"
 #define HOOKS_CHAIN_0_4 "[ ! -x \"$0" HOOKS_KEPT "\" ] || exec \"$0" HOOKS_KEPT "\" \"$@\"\n"
@@ -398,7 +397,7 @@ void setup_plan_new_worktrees(struct setup_plan *p)
 
     if (!door_hooks_find(&h, ".", a))
         return;
-    script = setup_open(p, hooks_path(p, h.common, HOOKS_WORKTREE), NULL);
+    script = setup_open(p, hooks_path(p, h.common, DOOR_HOOK_WORKTREE), NULL);
     if (p->undo && script->before.n > 0)
         setup_remove_line(script, mk_buf_text(&script->before));
     if (p->undo)
@@ -409,7 +408,7 @@ void setup_plan_new_worktrees(struct setup_plan *p)
     }
     if (!hooks_is_inside(h.folder, h.common) ||
         !hooks_try_to_add(p, hooks_path(p, h.folder, "post-checkout"), HOOKS_ON_WORKTREE,
-                          "/" HOOKS_WORKTREE))
+                          "/" DOOR_HOOK_WORKTREE))
         coa_tool_note(p->tool, "warning: this repository's post-checkout hook is left alone, so "
                                "run `coalition society init --clients-only` in each new worktree");
 }

@@ -1,13 +1,13 @@
 /* plan.c - see the header. */
 #include "setup/plan.h"
 #include "gateway/data/folder.h"
+#include "gateway/directory/client_settings.h"
 #include "gateway/directory/commit_hook.h"
 #include "prompt.h"
 #include "society/society.h"
 
 #include <internal/output.h>
 #include <mosaik/files.h>
-#include <mosaik/gitignore.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -18,8 +18,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define FILE_MAX (64u << 20) /* some clients keep their history beside their settings */
 
 const char *setup_resolve(struct mk_arena *a, const char *path)
 {
@@ -49,7 +47,7 @@ void setup_fail(struct setup_plan *p, int err, const char *fmt, ...)
 static bool plan_read(struct setup_plan *p, struct mk_buf *out, const char *path)
 {
     struct mk_fault fault;
-    const int rv = mk_files_read(p->tool->loop, out, path, 0, FILE_MAX, &fault);
+    const int rv = mk_files_read(p->tool->loop, out, path, 0, DOOR_SETTINGS_MAX, &fault);
 
     if (rv != 0 && rv != MK_ENOTFOUND)
         setup_fail(p, rv, "%s", fault.text);
@@ -148,14 +146,14 @@ bool setup_has_changes(const struct setup_plan *p)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static bool plan_deletes(struct setup_file *f)
+bool setup_deletes(struct setup_file *f)
 {
     return strspn(mk_buf_text(&f->after), "{} \t\r\n") == f->after.n && !setup_is_link(f->path);
 }
 
 const char *setup_verb(struct setup_file *f)
 {
-    return !f->exists ? "Create" : plan_deletes(f) ? "Delete" : "Change";
+    return !f->exists ? "Create" : setup_deletes(f) ? "Delete" : "Change";
 }
 
 /* The client may have saved its settings while the user was reading the plan. */
@@ -201,7 +199,7 @@ static void plan_write(struct setup_plan *p, struct setup_file *f)
 
     if (f->move_from != NULL) {
         rv = rename(f->move_from, f->path);
-    } else if (plan_deletes(f)) {
+    } else if (setup_deletes(f)) {
         rv = unlink(f->path);
     } else if (f->move_to == NULL) {
         plan_store(p, f, f->target);
@@ -269,6 +267,29 @@ static void plan_confirm(struct setup_plan *p)
         setup_fail(p, MK_EREFUSED, "nothing was changed");
 }
 
+/* An entry that spells the agent directory in another way could not be found again. */
+static void plan_list_settings(struct setup_plan *p)
+{
+    struct mk_env *loop = p->tool->loop;
+    json_t *list = door_settings_list(loop, p->agent), *before = json_deep_copy(list);
+    struct mk_fault fault;
+
+    for (struct setup_file *f = p->files; f != NULL; f = f->next) {
+        const bool has_entry = f->has_entry && strstr(mk_buf_text(&f->after), p->agent) != NULL;
+
+        json_object_del(list, f->path);
+        if (!p->undo && f->format != NULL)
+            json_object_set_new(list, f->path,
+                                json_pack("{s:s,s:s*,s:o*}", "client", p->client, "root", p->root,
+                                          "has_entry", has_entry ? json_true() : NULL));
+    }
+    if ((!json_equal(list, before) && door_settings_save(loop, p->agent, list, &fault) != 0) ||
+        door_settings_copy(loop, p->agent, &fault) != 0)
+        coa_tool_note(p->tool, "warning: the client's settings were not copied: %s", fault.text);
+    json_decref(before);
+    json_decref(list);
+}
+
 int setup_finish(struct setup_plan *p)
 {
     if (p->status == 0 && plan_show(p) && !coa_tool_has(p->tool, "--dry-run")) {
@@ -286,9 +307,9 @@ int setup_finish(struct setup_plan *p)
         if (p->status == 0)
             coa_tool_print(p->tool, "Done.%s", p->undo ? "" : " Add --undo to remove it again.");
     }
+    if (p->status == 0 && p->client != NULL && !coa_tool_has(p->tool, "--dry-run"))
+        plan_list_settings(p);
     for (struct setup_file *f = p->files; f != NULL; f = f->next) {
-        if (f->is_private && door_path_exists(f->path) && !mk_gitignore_path(f->path))
-            coa_tool_note(p->tool, "warning: git does not ignore %s; do not commit it", f->path);
         mk_buf_done(&f->before);
         mk_buf_done(&f->after);
         mk_buf_done(&f->summary);

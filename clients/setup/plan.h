@@ -14,8 +14,8 @@ struct setup_file {
     const char *path;
     const char *target; /* path without symbolic links */
     bool exists;
-    bool is_private; /* git is told to ignore it */
-    unsigned mode;   /* if it is created */
+    bool has_entry; /* of the server */
+    unsigned mode;  /* if it is created */
     struct mk_buf before, after;
     struct mk_buf summary; /* one line for each change; empty: the file is left alone */
     const char *move_to;   /* the present file is renamed first; or NULL */
@@ -28,8 +28,10 @@ struct setup_plan {
     struct coa_tool *tool;
     const char *program, *agent; /* absolute paths */
     bool undo;
-    bool unattended; /* nobody is shown the plan, so its maker looks out for tracked files */
-    int status;      /* of the command */
+    bool unattended;    /* nobody is shown the plan, so its maker looks out for tracked files */
+    int status;         /* of the command */
+    const char *client; /* whose settings the files with a format are; or NULL */
+    const char *root;   /* their worktree; NULL: they are the user's */
     struct setup_file *files;
     json_t *git_config;  /* a list of [repository, key, value?] */
     struct mk_buf notes; /* what the changes permit, and what is left to do */
@@ -49,6 +51,8 @@ void setup_set(struct setup_plan *p, struct setup_file *f, const char *const *pa
 /** Sets a key in a repository's own configuration; value NULL removes it. */
 void setup_git_config(struct setup_plan *p, const char *repository, const char *key,
                       const char *value);
+/** Does the file end up empty? */
+bool setup_deletes(struct setup_file *f);
 /** "Create", "Change" or "Delete". */
 const char *setup_verb(struct setup_file *f);
 bool setup_has_changes(const struct setup_plan *p);

@@ -1,9 +1,10 @@
-/* gitignore.h - keeps secrets out of `git add -A`, without editing or hiding a user's own files.
+/* gitignore.h - keeps secrets out of `git add -A`, also in a repository that is created later.
  *
  * A directory that the program creates gets its own .gitignore, which moves with it. Any other
- * secret is listed by its exact path in the repository's .git/info/exclude. The functions of
- * files.h do that for every new secret. All calls block, use the real file system, and may be
- * repeated. They do not need git to be installed. */
+ * secret is listed by its exact path: inside a working tree in .git/info/exclude, and in a
+ * .gitignore beside it where that would not be enough. None of a user's own files is hidden. The
+ * functions of files.h do that for every new secret. All calls block, use the real file system, and
+ * may be repeated. They do not need git to be installed. */
 #ifndef MOSAIK_GITIGNORE_H
 #define MOSAIK_GITIGNORE_H
 

@@ -1,7 +1,6 @@
 /* disk.c - see disk.h. */
 #include "disk.h"
 
-#include <mosaik/gitignore.h>
 #include <mosaik/key.h>
 
 #define KEY_FILE_MAX 256u
@@ -42,8 +41,6 @@ void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
     const bool secret = (flags & MK_FILES_SECRET) != 0;
     struct mk_arena arena = {0};
     const char *path = mk_files_join(&arena, w->folder, mk_str_of(name));
-    const char *parent = mk_files_beside(&arena, path, MK_STR("."));
-    const bool creates_parent = secret && !w->dry_run && !mk_files_exists(w->loop, parent, 0);
 
     if (secret)
         coa_disk_expect_new(w, name);
@@ -51,8 +48,6 @@ void coa_disk_save(struct coa_disk_writer *w, unsigned flags, const char *name)
         w->error =
             mk_files_write(w->loop, path, flags | (secret ? MK_FILES_NEW : MK_FILES_SPARE_SECRETS),
                            mk_buf_bytes(&w->text), w->fault);
-    if (w->error == 0 && creates_parent && mk_gitignore_new_list(parent))
-        mk_gitignore_path(path);
     mk_buf_wipe(&w->text);
     mk_arena_done(&arena);
 }

@@ -328,7 +328,7 @@ static int disk_dir_lock_holder(struct mk_uv_env *e)
  * files, so only the node's own entries are named. */
 static void disk_ignore_store(const struct mk_uv_env *e)
 {
-    static const char *const names[] = {"log", "snap", "notes", "damaged"};
+    static const char *const names[] = {"log", "snap", "notes", "damaged", "journal", "files"};
 
     for (size_t i = 0; i < MK_COUNT(names); i++)
         mk_gitignore_matching(e->dir, names[i]);

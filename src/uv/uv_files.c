@@ -2,6 +2,7 @@
  *
  * A file is written and synced under a temporary name, gets its own name, and then its folder is
  * synced: a name is part of the folder, and syncing the file does not save it. */
+#include "uv/uv_gitignore.h"
 #include "uv/uv_env.h"
 #include "uv/uv_secrets.h"
 
@@ -10,6 +11,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <internal/cleanup.h>
 #include <internal/file_parts.h>
 #include <internal/folders.h>
 #include <internal/os.h>
@@ -99,15 +101,24 @@ static int files_unseal(const struct mk_unsealer *u, struct mk_buf *out, const c
 
 /** Keeps a secret out of git if it is new, or has one of this project's formats. A user's own
  * secret, such as an API key, is left to its owner. */
-static void files_ignore(struct mk_env *e, const char *path, unsigned flags, size_t size)
+static void files_ignore(struct mk_env *e, const char *path, unsigned flags, size_t size,
+                         bool written)
 {
-    struct mk_arena a = {0};
+    MK_AUTO_ARENA(a);
+    const char *entry = path;
 
-    if (e != NULL && (flags & MK_FILES_OWN) != 0 && path[0] != '/')
+    /* The node lists its own folders, so the rule for a file in one names that folder. */
+    if (e != NULL && (flags & MK_FILES_OWN) != 0 && path[0] != '/') {
+        entry = mk_arena_printf(&a, "%s/%.*s", mk_uv_env_of(e)->dir,
+                                (int)(path[0] == '.' ? strlen(path) : strcspn(path, "/")), path);
         path = mk_arena_printf(&a, "%s/%s", mk_uv_env_of(e)->dir, path);
-    if ((flags & MK_FILES_NEW) != 0 || size == SECRET_BYTES || mk_uv_is_own_secret(path))
-        mk_gitignore_path(path);
-    mk_arena_done(&a);
+    }
+    if ((flags & MK_FILES_NEW) == 0 && size != SECRET_BYTES && !mk_uv_is_own_secret(path))
+        return;
+    if (written)
+        mk_gitignore_path(entry);
+    else
+        mk_gitignore_found(path);
 }
 
 static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
@@ -131,7 +142,7 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
         rv = files_fail(path, reterr);
     close(fd);
     if (rv == 0 && (flags & MK_FILES_SECRET) != 0)
-        files_ignore(e, path, flags & MK_FILES_OWN, (size_t)st.st_size);
+        files_ignore(e, path, flags & MK_FILES_OWN, (size_t)st.st_size, /* written= */ false);
     return rv;
 }
 
@@ -303,7 +314,7 @@ static int files_store(struct mk_env *e, const char *path, unsigned flags, unsig
     }
     close(fd);
     if (rv == 0 && (mode & 077) == 0)
-        files_ignore(e, path, flags, content.n);
+        files_ignore(e, path, flags, content.n, /* written= */ true);
     return rv;
 }
 

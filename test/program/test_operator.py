@@ -62,7 +62,7 @@ def keys(folder):
     assert run('key', 'show', path)[1] == peer + '\n'
     before = open(path, 'rb').read()
     refused(1, 'never overwritten', 'key', 'new', path)
-    assert open(path, 'rb').read() == before and os.listdir(folder) == ['a.key']
+    assert open(path, 'rb').read() == before and sorted(os.listdir(folder)) == ['.gitignore', 'a.key']
     assert facts('key', 'new', os.path.join(folder, 'b.key'))['peer'] != peer
     os.chmod(path, 0o640)
     refused(2, 'others may read this key', 'key', 'show', path)

@@ -9,6 +9,7 @@
 #include "gateway/commands/watch.h"
 #include "gateway/daemon/share.h"
 #include "gateway/data/folder.h"
+#include "gateway/directory/client_settings.h"
 #include "gateway/directory/home.h"
 #include "gateway/protocols/card.h"
 #include "web/http.h"
@@ -79,6 +80,7 @@ static int service_mcp(struct coa_tool *t)
     bool http = coa_tool_has(t, "--listen");
     int status = 0;
     struct door *d = NULL;
+    struct mk_fault fault;
 
     for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
         if (coa_tool_has(t, *option))
@@ -95,6 +97,9 @@ static int service_mcp(struct coa_tool *t)
         coa_tool_note(t, "warning: --directory: %s does not exist, and is ignored", o.directory);
         o.directory = NULL;
     }
+    /* A client starts its servers when it has read new settings. */
+    if (status == 0 && o.home != NULL && door_settings_copy(t->loop, o.home, &fault) != 0)
+        coa_tool_note(t, "warning: the client's settings were not copied: %s", fault.text);
     if (status == 0 && o.home != NULL && door_home_check(o.home, NULL) == 0 &&
         door_socket_possible(o.home))
         return http ? door_relay_http(t, &o, of_http) : door_relay_stdio(t, &o);
@@ -573,7 +578,7 @@ static const struct coa_command commands[] = {
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"artifact put", "FILE" USAGE_ARTIFACT,
-     "Share a file, and print its artifact id.\n"
+     "Share a file with all members, and print its artifact id.\n"
      "The file must be in a directory that the agent's mandate allows, such as HOME/outbox.",
      "artifact, bytes, hours_left", service_put, artifact_help, true},
     {"artifact get", "ID" USAGE_ARTIFACT,

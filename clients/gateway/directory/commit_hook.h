@@ -5,9 +5,10 @@
 
 #include "gateway/data/text.h"
 
-/* Two scripts in a repository's git directory. */
+/* Three scripts in a repository's git directory. */
 #define DOOR_HOOK_CHECKS "coalition-pre-commit"
 #define DOOR_HOOK_RESTORE "coalition-restore-hook"
+#define DOOR_HOOK_WORKTREE "coalition-new-worktree"
 /** In the agent directory: the git directories that were set up, one on each line. */
 #define DOOR_HOOK_REPOSITORIES "commit-checks.txt"
 /* Only the hooks that these two managers generate have these words. */

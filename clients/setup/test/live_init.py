@@ -293,6 +293,42 @@ def shared_files(bed):
     assert user.git('status', '--porcelain') == user.git('status', '--porcelain', cwd=later) == ''
 
 
+def own_settings(bed):
+    """git overwrites no file that the user had; later additions have a copy; doctor notices a lost entry or hook"""
+    user = User(bed)
+    user.git('checkout', '-qb', 'colleague')
+    for name in '.mcp.json', '.gemini/settings.json':
+        user.write(f'project/{name}', '{}\n')
+    user.git('add', '-A')
+    user.commit()
+    user.git('checkout', '-q', '-')
+    earlier = user.worktree('earlier')
+    mine = user.write('project/.mcp.json', '{"mcpServers": {"mine": {"command": "my-server"}}}\n')
+    home = pathlib.Path(user.init('claude', 'gemini', cwd=earlier)['home'])
+    user.worktree('later')
+    assert 'would be overwritten' in user.git('merge', 'colleague', status=1) and 'my-server' in mine.read_text()
+    assert '0 warnings' in user.does('doctor')
+
+    mine.unlink()
+    created = user.project / '.gemini/settings.json'
+    created.write_text(created.read_text().replace('{', '{"theme": "my-theme",', 1))
+    with user.client(earlier) as client:
+        client.tool('overview')
+    user.git('merge', 'colleague')
+    said = user.does('doctor')
+    assert f"gemini has lost this agent's entry in {created}" in said and str(home / 'client-settings') in said, said
+    for name in 'claude', 'gemini':
+        user.does('agent', 'setup', name, '--yes')
+    assert any('my-theme' in path.read_text() for path in (home / 'client-settings').iterdir())
+
+    hook = user.write('project/.git/hooks/post-checkout', '#!/bin/sh\n: git lfs post-checkout "$@"\n', 0o755)
+    assert 'Git LFS' in user.does('doctor')
+    user.init()
+    assert 'git lfs' in hook.read_text() and '0 warnings' in user.does('doctor')
+    user.does('society', 'init', '--undo')
+    assert '.gemini' not in (user.project / '.git/info/exclude').read_text()
+
+
 def refusals(bed):
     """a wrong place or argument creates nothing"""
     user = User(bed)
@@ -309,7 +345,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
     BED = Bed(temporary)
     try:
         FAILED = play([three_commands, worktrees, explicit, host_verbs, foreign, terminal, reboot, repair, grows, undo, race, resume,
-                       shared_files, refusals], BED, between=BED.tidy)
+                       shared_files, own_settings, refusals], BED, between=BED.tidy)
     finally:
         for each in BED.users:
             each.power_off()

@@ -64,7 +64,30 @@ def other_layouts(folder):
     write(main, 'mine', '')
     assert addable(main) == {'mine'}
     write(main, '.gitignore', '*.o\n')
-    assert 'c.key is a secret' in frame.program.run('key', 'new', 'c.key', cwd=main).err
+    does(main, 'key', 'new', 'c.key')
+    assert 'c.key' not in addable(main)
+    (main / '.gitignore').unlink()
+    (main / '.gitignore').mkdir()
+    assert 'git would take' in frame.program.run('key', 'new', 'd.key', cwd=main).err and not (main / 'd.key').exists()
+
+
+def later_repositories(folder):
+    """a secret is ignored by a repository that is created later, at any level, and despite a rule with `!`"""
+    does(folder, 'new', 'organism', 'pledges', '--lang', 'python')
+    for name in 'plain/keys', 'own', 'outer/inner':
+        Path(folder, name).mkdir(parents=True)
+    write(folder, 'own/.gitignore', '/*\n!*.pem')
+    git(folder, 'init', 'outer')
+    write(folder, 'outer/.gitignore', '!*.pem\n')
+    for name in 'a.pem', 'pledges/operator.key', 'pledges/b.pem', 'plain/keys/c', 'own/d.pem', 'outer/e.pem', 'outer/inner/f':
+        does(folder, 'key', 'new', name)
+    for name in 'outer', 'outer/inner', 'pledges', 'plain', 'plain/keys', 'own', '.':
+        top = Path(folder, name)
+        git(top, 'init')
+        write(top, 'mine.pem', '')
+        taken = addable(top)
+        assert 'mine.pem' in taken and all(Path(top, path).stat().st_mode & 0o077 for path in taken), (name, taken)
+    assert Path(folder, 'own/.gitignore').read_text().startswith('/*\n!*.pem\n')
 
 
 def generators(folder):
@@ -74,7 +97,7 @@ def generators(folder):
     does(folder, 'broker', 'new', 'demo', '-o', 'broker')
     does(folder, 'bridge', 'new', '-o', 'bridge')
     public = {str(path.relative_to(folder)) for path in Path(folder).glob('b*/**/*')
-              if path.is_file() and path.stat().st_mode & 0o077 and path.name != '.gitignore'}
+              if path.is_file() and path.stat().st_mode & 0o077 and (path.name != '.gitignore' or 'before-init' in path.parts)}
     assert public and addable(folder) == public, addable(folder) ^ public
     with Up(folder, f'{ROOT}/organisms/board/example.toml'):
         assert addable(folder) == public | {'up.stderr'}
@@ -114,6 +137,6 @@ def users_directory(folder):
 if __name__ == '__main__':
     os.umask(0o022)
     if shutil.which('git'):
-        frame.main(single_files, other_layouts, generators, society, users_directory)
+        frame.main(single_files, other_layouts, later_repositories, generators, society, users_directory)
     else:
         print('1..0 # SKIP git is not installed')

@@ -98,7 +98,7 @@ class Broker(Running):
         lot = out.split()[1]
         ask('market', 'settle', self.file, 'market', '--lot', lot, '--with', self.buyer, '--key', self.operator, '-t', '60')
         assert self.do('buy', '--lot', lot, *as_buyer) == {'lot': lot, 'coupons': count, 'microusd': count * 30_000}
-        assert [p.stat().st_mode & 0o777 for p in self.wallet.iterdir()] == [0o600] * count
+        assert [p.stat().st_mode & 0o777 for p in self.wallet.glob('[!.]*')] == [0o600] * count
 
     def books(self, used):
         return until(lambda: (b := self.do('wages'))['totals']['used'] >= used and b, 'the books', PATIENCE)

@@ -121,7 +121,7 @@ def rail(b):
             buying = b.begin(*buy, '--lot', json.loads(selling.stdout.readline())['lot'], '--to', seller.address)
             if buying.wait() == 0:
                 break
-        assert b.end(buying)['coupons'] == len(list((b.folder / 'paid').iterdir())) == 2 and '$0.060000 are settled' in b.end(selling)
+        assert b.end(buying)['coupons'] == len(list((b.folder / 'paid').glob('[!.]*'))) == 2 and '$0.060000 are settled' in b.end(selling)
         assert (contract.balance(seller), contract.balance(buyer)) == (60_000, 40_000)
 
 

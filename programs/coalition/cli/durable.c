@@ -5,8 +5,8 @@
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 
-#include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 int durable_sync_parent(const char *path)
 {
@@ -33,10 +33,11 @@ int write_secret(const char *path, struct mk_bytes content, struct mk_fault *ret
 {
     const int rv = mk_files_store(path, MK_FILES_NEW, 0600, content, reterr);
 
-    if (rv == 0 && !mk_gitignore_path(path))
-        fprintf(stderr,
-                "warning: %s is a secret, and .git/info/exclude cannot be written; make sure that "
-                "your .gitignore covers it\n",
-                path);
-    return durable_error(rv);
+    if (rv != 0 || mk_gitignore_path(path))
+        return durable_error(rv);
+    unlink(path);
+    return mk_fault(reterr, MK_EINVALID,
+                    "%s: git would take this secret, since neither .git/info/exclude nor a "
+                    ".gitignore beside it can be written; name a path outside the checkout",
+                    path);
 }
