@@ -123,6 +123,14 @@ def stop_gateways(folder):
             run('agent', 'stop', directory)
 
 
+def let_agent_answer(home):
+    """Lets the agent's models and scripts answer questions and accept its own results."""
+    mandate = pathlib.Path(home, 'mandate.toml')
+    kept = [line for line in mandate.read_text().splitlines(keepends=True) if not line.startswith('answers')]
+    mandate.with_suffix('.new').write_text('answers = "agent"\n' + ''.join(kept))
+    mandate.with_suffix('.new').replace(mandate)
+
+
 def play_in_society(*cases):
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         bed = Bed(folder)

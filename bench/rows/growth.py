@@ -61,7 +61,7 @@ class OldSociety(Servers):
         (self.dir / name / 'outbox').mkdir(exist_ok=True)
         for _ in range(megabytes // FILE_MB):
             (self.dir / name / 'outbox/file.bin').write_bytes(os.urandom(FILE_MB * 1_000_000))
-            self.run('agent', 'do', name, 'attach', '--path', 'file.bin', '--timeout', '120')
+            self.run('agent', 'do', name, 'attach', '--path', 'file.bin', '--public', '--timeout', '120')
         self.run('agent', 'stop', name)
 
     def wait_until_idle(self) -> None:

@@ -31,7 +31,7 @@ organisms_src += files('calls/last_copy.c', 'calls/outage.c', 'directory/kept.c'
   'tools/tasks/cited.c', 'tools/tasks/context.c', 'tools/tasks/heads.c')
 organisms_live += {'gateway_offline_reads': files('test/live_offline_reads.py')}
 organisms_src += files('calls/lookups.c', 'tools/tasks/hints.c', 'tools/tasks/short_ids.c')
-organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
+organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'tools/staged.c', 'commands/keys.c')
 organisms_live += {'gateway_private': files('../../test/page/test_private_messages.py')}
 organisms_src += files('calls/attempts.c', 'tools/changes.c', 'tools/watches.c')
 organisms_src += files('tools/notes.c', 'tools/organism_call.c')

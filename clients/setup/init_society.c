@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #define INIT_NAME_MAX 24u
-#define INIT_ANSWERS "answers = \"owner\" # only a person may answer a task's question\n"
 #define INIT_LOOPBACK "127.0.0.1:"
 /* Below the ports that systems give to outgoing connections. */
 #define INIT_PORT_FIRST 20000u
@@ -195,31 +194,18 @@ static int init_society_start(struct setup_init *x)
 
 /* --- the agent -------------------------------------------------------------------------------- */
 
-/* The host's own mandate.toml stays as it is, since invitees may run an earlier release. */
 static int init_society_join(struct setup_init *x, bool is_new)
 {
     struct coa_tool *t = x->tool;
-    const char *draft = mk_files_join(&t->arena, x->dir, MK_STR("first-mandate.toml"));
     const char *name = web_get_text(x->record, "name"), *on = is_new ? "" : NULL;
-    const char *keys = strchr(society_mandate, '\n') + 1; /* after its opening comment */
-    struct mk_buf mandate = {0};
-    struct mk_fault fault;
-    int status;
+    const int status = setup_step_run(t, society_join,
+                                      SETUP_WORDS("INVITATION", x->host, "--name", name, "-o",
+                                                  x->agent, "--offline", on, "--keep-tasks", on,
+                                                  "--new-key", coa_tool_word(t, "--new-key", 0),
+                                                  "--timeout", coa_tool_word(t, "--timeout", 0)));
 
-    mk_buf_printf(&mandate, "%.*s" INIT_ANSWERS "%s", (int)(keys - society_mandate),
-                  society_mandate, keys);
-    status =
-        coa_tool_fail(t, mk_files_write(t->loop, draft, 0, mk_buf_bytes(&mandate), &fault), &fault);
-    if (status == 0)
-        status = setup_step_run(t, society_join,
-                                SETUP_WORDS("INVITATION", x->host, "--name", name, "-o", x->agent,
-                                            "--mandate", draft, "--offline", on, "--keep-tasks", on,
-                                            "--new-key", coa_tool_word(t, "--new-key", 0),
-                                            "--timeout", coa_tool_word(t, "--timeout", 0)));
     if (status == 0)
         setup_init_changed(x, "Added the agent %s", name);
-    mk_files_remove(t->loop, draft, 0);
-    mk_buf_done(&mandate);
     return status;
 }
 

@@ -10,7 +10,8 @@
 
 #define JOIN_MANDATE_MAX (1u << 20)
 
-/* Of what a mandate can allow, only files, money and calls reach beyond the society. */
+/* Of what a mandate can allow, only files, money and calls reach beyond the society, and only
+ * `answers` takes a decision from the owner. */
 int society_mandate_review(struct society_mandate *io, struct mk_str proposed,
                            struct mk_fault *reterr)
 {
@@ -27,6 +28,8 @@ int society_mandate_review(struct society_mandate *io, struct mk_str proposed,
         io->warning = "spend money; see [spend]";
     if (io->warning == NULL && web_has(mandate, "calls"))
         io->warning = "send commands to other organisms; see [[call]]";
+    if (io->warning == NULL && web_is(mandate, "answers", "agent"))
+        io->warning = "answer questions and accept its own results; see `answers`";
     json_decref(mandate);
     return 0;
 }

@@ -7,6 +7,7 @@
 #include "kit/prompt.h"
 #include "membership/removal.h"
 
+#include <internal/cleanup.h>
 #include <internal/output.h>
 
 #include <inttypes.h>
@@ -16,6 +17,7 @@ struct left_behind {
     const struct membership_list *l;
     const struct membership_record *x;
     bool admin_only, voted;
+    bool is_author;                    /* x runs the command */
     json_t *ending, *staying, *admins; /* the names of members */
     bool answered;                     /* a host has told the belongings */
     struct society_belongings belongings;
@@ -23,8 +25,7 @@ struct left_behind {
 
 bool society_has_removal_options(const struct coa_tool *t)
 {
-    return coa_tool_has(t, "--with-agents") || coa_tool_has(t, "--hold-tasks") ||
-           coa_tool_has(t, "--free-space");
+    return coa_tool_has(t, "--with-agents") || coa_tool_has(t, "--free-space");
 }
 
 /* --- listing ---------------------------------------------------------------------------------- */
@@ -173,6 +174,15 @@ static bool left_choose(const struct left_behind *b, const char *option, bool ma
     return false;
 }
 
+/* It does not depend on the list of tasks: that may be missing, and a stolen key can post more
+ * until the removal takes effect. A member cannot choose anything for its own removal. */
+static bool left_holds_tasks(const struct left_behind *b)
+{
+    return !coa_tool_has(b->t, "--no-hold-tasks") && (b->x->peer.some || b->x->lease_s != 0) &&
+           (b->voted || !b->is_author) &&
+           membership_list_revision(b->l) >= MEMBERSHIP_DETAILS_SINCE;
+}
+
 static struct membership_removal left_choose_all(const struct left_behind *b)
 {
     const struct membership_removal done = b->x->details.removal;
@@ -183,13 +193,19 @@ static struct membership_removal left_choose_all(const struct left_behind *b)
         b, "--with-agents", json_array_size(b->staying) > 0 && !coa_tool_has(b->t, "--keep-agents"),
         "remove these agents and invitees");
     ends_some = flags.with_agents || !b->admin_only || json_array_size(b->ending) > 0;
-    flags.hold_tasks =
-        left_choose(b, "--hold-tasks", ends_some && b->belongings.n_tasks > 0 && !done.hold_tasks,
-                    "hold back the removed members' tasks");
+    flags.hold_tasks = ends_some && left_holds_tasks(b);
     flags.free_space = left_choose(b, "--free-space",
                                    ends_some && b->belongings.ended_bytes > 0 && !done.free_space,
                                    "archive the removed members' replaced and deleted notes");
     return flags;
+}
+
+static const struct membership_record *
+left_find_author(struct coa_tool *t, const struct membership *m, const struct membership_list *l)
+{
+    MK_AUTO(mk_key_done) struct mk_key key = {};
+
+    return society_own_key(t, &key, m, NULL) == 0 ? membership_list_of(l, &key.peer) : NULL;
 }
 
 int society_plan_removal(struct coa_tool *t, struct membership_action *io, json_t *facts,
@@ -199,10 +215,12 @@ int society_plan_removal(struct coa_tool *t, struct membership_action *io, json_
     const bool voted = io->tag == membership_action_Vote;
     struct left_behind b = {t, l, x, voted && io->u.vote.motion == membership_motion_RemoveAdmin,
                             voted};
+    const struct membership_record *author = left_find_author(t, m, l);
     struct membership_removal flags;
 
     if (society_has_removal_options(t) && membership_list_revision(l) < MEMBERSHIP_DETAILS_SINCE)
         return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
+    b.is_author = author != NULL && mk_id_eq(&author->identity, &x->identity);
     left_find_agents(&b);
     if (x->peer.some || x->lease_s != 0)
         left_find_belongings(&b, m);
@@ -226,20 +244,23 @@ void society_put_option_votes(struct mk_buf *out, const struct membership_list *
 {
     const struct membership_option_votes votes = membership_list_option_votes(l, x, admin_only);
     const struct membership_removal done = x->details.removal;
+    /* Each vote asks for holding by default, so that is worth a line only once it has lost. */
+    const bool is_decided = !admin_only && x->ended != membership_standing_Member;
     const struct {
         const char *name;
         size_t ayes;
-    } options[] = {{"--with-agents", done.with_agents ? 0 : votes.with_agents},
-                   {"--hold-tasks", done.hold_tasks ? 0 : votes.hold_tasks},
-                   {"--free-space", done.free_space ? 0 : votes.free_space}};
+    } options[] = {
+        {"The option --with-agents", done.with_agents ? 0 : votes.with_agents},
+        {"Holding back the tasks", done.hold_tasks || !is_decided ? 0 : votes.hold_tasks},
+        {"The option --free-space", done.free_space ? 0 : votes.free_space}};
 
     for (size_t i = 0; i < MK_COUNT(options); i++) {
         if (options[i].ayes > 0 && options[i].ayes < votes.needed)
-            mk_buf_printf(out, "The option %s for %.*s has %zu of the %zu votes that it needs.\n",
+            mk_buf_printf(out, "%s for %.*s has %zu of the %zu votes that it needs.\n",
                           options[i].name, SOCIETY_STR(x->name), options[i].ayes, votes.needed);
         else if (options[i].ayes > 0 && !admin_only) /* fewer hosts vote than at that time */
             mk_buf_printf(out,
-                          "The option %s for %.*s has a majority now, and takes effect once a host "
+                          "%s for %.*s has a majority now, and takes effect once a host "
                           "repeats it.\n",
                           options[i].name, SOCIETY_STR(x->name));
     }
@@ -263,7 +284,8 @@ static void left_report(struct left_behind *b, const struct membership_removal *
     if (asked->with_agents)
         left_note_names(b, "agents and invitees of", " that are still members", b->staying);
     if (asked->hold_tasks && done.hold_tasks)
-        coa_tool_note(b->t, "each task is held back until an admin's or editor's agent edits it");
+        coa_tool_note(b->t, "any open task of a removed member is held back until an admin's or "
+                            "editor's agent edits it");
     if (asked->free_space && done.free_space)
         coa_tool_note(b->t, "replaced and deleted notes move to `coalition society archive DIR "
                             "--notes`; current notes stay until somebody deletes them");

@@ -6,11 +6,11 @@
 #include "membership/membership.h"
 #include "web/json.h"
 
-/** Was --with-agents, --hold-tasks or --free-space given? */
+/** Was --with-agents or --free-space given? */
 bool society_has_removal_options(const struct coa_tool *t);
 /** Lists what x leaves behind, and asks on a terminal. *io is the End or the Vote that removes x,
- * and becomes a Remove if an option is chosen. With --json the lists go into `facts` instead.
- * Returns an exit status. */
+ * and becomes a Remove if it holds tasks back or has an option. With --json the lists go into
+ * `facts` instead. Returns an exit status. */
 int society_plan_removal(struct coa_tool *t, struct membership_action *io, json_t *facts,
                          const struct membership *m, const struct membership_list *l,
                          const struct membership_record *x);

@@ -108,12 +108,13 @@ const char *society_quote(struct mk_arena *a, const char *word)
         ("--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
          "more digits"),                                                                          \
         HELP_TIMEOUT
-#define HELP_LEFT_BEHIND                                                                          \
-    ("--with-agents: Also remove its agents and invitees, and theirs, except admins and hosts"),  \
-        "--keep-agents: Keep them without asking; a script does so by default",                   \
-        ("--hold-tasks: Hold back the removed members' tasks until an admin's or editor's agent " \
-         "edits them"),                                                                           \
-        ("--free-space: Move the removed members' replaced and deleted notes to the hosts' "      \
+#define HELP_LEFT_BEHIND                                                                         \
+    ("--with-agents: Also remove its agents and invitees, and theirs, except admins and hosts"), \
+        "--keep-agents: Keep them without asking; a script does so by default",                  \
+        ("--no-hold-tasks: Go on handing out the removed members' tasks, which are otherwise "   \
+         "held "                                                                                 \
+         "back"),                                                                                \
+        ("--free-space: Move the removed members' replaced and deleted notes to the hosts' "     \
          "archives")
 #define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
 
@@ -212,10 +213,11 @@ static const struct coa_command commands[] = {
      NULL, true},
     {"society remove",
      "DIR NAME [--reason TEXT] [--host] "
-     "[--with-agents | --keep-agents] [--hold-tasks] [--free-space] [--timeout S]",
+     "[--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] [--timeout S]",
      "Remove a member, or withdraw an invitation.\n"
      "It lists the member's agents, invitees and open tasks on standard error, and a terminal asks "
-     "what becomes of them. "
+     "what becomes of the agents. The tasks are held back until an admin's or editor's agent edits "
+     "them. "
      "The options also work after the removal. To remove a host, use `coalition host remove`.",
      NULL, society_remove, remove_help, true},
     {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE] [--long]",
@@ -224,7 +226,7 @@ static const struct coa_command commands[] = {
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
     {"society admin",
      "DIR NAME [--host] [--remove] "
-     "[--with-agents | --keep-agents] [--hold-tasks] [--free-space] [--yes] [--timeout S]",
+     "[--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] [--yes] [--timeout S]",
      "Vote to make a member an admin, who invites and removes agents.\n"
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided, left_behind", society_admin, admin_help, true},

@@ -14,6 +14,7 @@
 
 #define BOARD_ASIDE_REVISION 6u
 #define BOARD_WORKERS_REVISION 7u
+#define BOARD_EXCLUSIVE_REVISION 8u    /* ClaimNext skips a task that waits for another worker */
 #define BOARD_FOR_WORKER "for-worker:" /* followed by a label */
 #define BOARD_QUESTION "deferred:question"
 #define BOARD_KEPT "kept:" /* followed by "YYYY-MM-DDTHHZ", when the assignment ends */
@@ -50,9 +51,9 @@ struct mk_str board_awaited_worker(struct board_tags tags);
 bool board_name_worker(struct board_tags *io, struct mk_str label, struct mk_arena *arena);
 struct board_choice;
 /** Ranks an assigned task for one worker of its assignee. A task that waits for this worker ranks
- * as if it had never let go of it, and one that waits for another comes last. Without a label,
+ * as if it had never let go of it. False: it waits for another, and ranks last. Without a label,
  * only keeping counts, and alike for all workers. */
-void board_choice_for_worker(struct board_choice *io, const struct board_card *card,
+bool board_choice_for_worker(struct board_choice *io, const struct board_card *card,
                              const struct board_detail *detail, struct board_opt_label worker);
 
 /* --- for the state machine; before revision 6 these change nothing ---------------------------- */

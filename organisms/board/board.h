@@ -723,6 +723,11 @@ MK_STRUCT_DECLARE(board_named, BOARD_NAMED_TABLE)
     F(S, board_label, worker)        \
     F(S, mk_u64, after)
 MK_STRUCT_DECLARE(board_concerning, BOARD_CONCERNING_TABLE)
+/** The query Ready for one worker, which does not count the tasks that wait for another. */
+#define BOARD_WANTED_FOR_TABLE(F, S) \
+    F(S, board_wanted, wanted)       \
+    F(S, board_label, worker)
+MK_STRUCT_DECLARE(board_wanted_for, BOARD_WANTED_FOR_TABLE)
 #define BOARD_QUERY_TABLE(F, S)                                                                  \
     F(S, Next, 0, board_next, next)        /* mk_ids: what that peer should claim, best first */ \
     F(S, Show, 1, board_claim, show)       /* BoardEntry */                                      \
@@ -740,7 +745,8 @@ MK_STRUCT_DECLARE(board_concerning, BOARD_CONCERNING_TABLE)
     F(S, Concerning, 13, board_concerning, concerning)                                           \
     F(S, Commit, 14, mk_u64, commit)    /* a board_batch: that trace's commit, if retained */    \
     F(S, Subtasks, 15, mk_id, subtasks) /* a board_batch of those that are not archived */       \
-    F(S, Cited, 16, mk_u64, cited)      /* a board_batch: the commits that a trace cites */
+    F(S, Cited, 16, mk_u64, cited)      /* a board_batch: the commits that a trace cites */      \
+    F(S, ReadyFor, 17, board_wanted_for, ready_for) /* BoardReady */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

@@ -259,11 +259,12 @@ int board_claim_next(struct board_machine *b, struct mk_apply *a, const struct b
 }
 
 void board_claim_ready(const struct board_machine *b, const struct mk_surfaces *s,
-                       const struct board_wanted *q, struct mk_buf *answer)
+                       const struct board_wanted *q, struct board_opt_label worker,
+                       struct mk_buf *answer)
 {
     struct board_ready ready = {.counts.ready = true};
 
-    if (board_offers_best(b, s, &q->peer, (struct board_opt_label){0}, &q->match) == NULL)
+    if (board_offers_best(b, s, &q->peer, worker, &q->match) == NULL)
         ready = board_offers_count(b, s, &q->peer, &q->match);
     ready.traces = mk_surface_index(s, BOARD_TRACES);
     ready.paused = board_pause_ms(b, &q->peer) > 0;

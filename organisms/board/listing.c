@@ -457,7 +457,8 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
         if (!board_is_offered(&detail, &q->peer) || (brief.restricted && detail.version == 0))
             continue;
         choice = board_choice_of(card, &detail, &q->peer, c->now_ms, half_life);
-        board_choice_for_worker(&choice, card, &detail, c->worker);
+        if (!board_choice_for_worker(&choice, card, &detail, c->worker))
+            continue;
         if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || board_prefers(&choice, &best_choice)) {

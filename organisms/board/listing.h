@@ -137,8 +137,9 @@ int board_copy_older(const struct board_copy *c, const struct board_card **io,
  * board_is_offered() to it, or NULL. Priority decides, but then come the tasks that the peer has
  * tried, and last those that it would review itself unless they are urgent. Among equals it prefers
  * what is assigned to the peer, what nobody has tried, the most strongly marked, and the oldest. It
- * passes over the tasks of `except`. With `spread`, for a peer that has lost a claim to another,
- * the nearest stands for the oldest, so that a crowd spreads out. */
+ * passes over the tasks of `except`, and those that wait for another worker. With `spread`, for a
+ * peer that has lost a claim to another, the nearest stands for the oldest, so that a crowd spreads
+ * out. */
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,
                                          struct mk_ids except, bool spread, uint64_t half_life);
 /** The counts of the query Ready. */

@@ -297,9 +297,14 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
             mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
         break;
     case board_query_Ready:
+    case board_query_ReadyFor:
         if (!board_has_archive(b))
             return mk_fault(reterr, MK_EREFUSED, "revision: this query needs revision 5");
-        board_claim_ready(b, s, &q.u.ready, answer);
+        if (q.tag == board_query_Ready)
+            board_claim_ready(b, s, &q.u.ready, (struct board_opt_label){0}, answer);
+        else
+            board_claim_ready(b, s, &q.u.ready_for.wanted,
+                              (struct board_opt_label){true, q.u.ready_for.worker}, answer);
         break;
     case board_query_Named:
         board_hint_named(b, s, &q.u.named, answer);
@@ -501,7 +506,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = BOARD_WORKERS_REVISION,
+                                              .revision = BOARD_EXCLUSIVE_REVISION,
                                               .baseline = 6,
                                               .revised = machine_revised,
                                               .caps = board_caps,

@@ -512,8 +512,10 @@ const struct board_card *board_offers_best(const struct board_machine *b,
         card = board_card_of(b, &o->id);
         choice = board_choice_of(card, board_detail_of(b, &o->id), peer, b->progress.now_ms,
                                  b->terms.half_life);
-        if (board_sets_aside(b))
-            board_choice_for_worker(&choice, card, board_detail_of(b, &o->id), worker);
+        if (board_sets_aside(b) &&
+            !board_choice_for_worker(&choice, card, board_detail_of(b, &o->id), worker) &&
+            b->base.machine.revision >= BOARD_EXCLUSIVE_REVISION)
+            continue;
         memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || board_prefers(&choice, &best_choice)) {
             best = card;

@@ -31,7 +31,7 @@ struct board_choice board_choice_of(const struct board_card *card,
         {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
 }
 
-void board_choice_for_worker(struct board_choice *io, const struct board_card *card,
+bool board_choice_for_worker(struct board_choice *io, const struct board_card *card,
                              const struct board_detail *detail, struct board_opt_label worker)
 {
     const struct mk_str awaited = worker.some ? board_awaited_worker(card->tags) : MK_STR("");
@@ -41,14 +41,15 @@ void board_choice_for_worker(struct board_choice *io, const struct board_card *c
                           mk_str_eq(detail->worker.v, worker.v);
 
     if (!detail->assignee.some || (awaited.n == 0 && board_kept_until(card->tags) == 0))
-        return;
+        return true;
     if (awaited.n > 0 && !mk_str_eq(awaited, worker.v) && !was_last) {
         io->tier = RANKING_TIERS + detail->priority;
-        return;
+        return false;
     }
     io->tier = board_tier(detail->priority, /* returned= */ false, io->reviews);
     io->assigned = true;
     io->rank.returned = 0;
+    return true;
 }
 
 unsigned board_tier(unsigned priority, bool returned, bool reviews)

@@ -634,10 +634,11 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    static const uint32_t last_by_revision[] = {board_command_Done,      board_command_Evict,
-                                                board_command_Forget,    board_command_Transfer,
-                                                board_command_SetRoles,  board_command_Rewritten,
-                                                board_command_Rewritten, UINT32_MAX};
+    static const uint32_t last_by_revision[] = {
+        board_command_Done,      board_command_Evict,     board_command_Forget,
+        board_command_Transfer,  board_command_SetRoles,  board_command_Rewritten,
+        board_command_Rewritten, board_command_StartNext, UINT32_MAX};
+    static_assert(MK_COUNT(last_by_revision) == BOARD_EXCLUSIVE_REVISION + 1);
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c;
 

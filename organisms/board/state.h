@@ -252,7 +252,8 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
 int board_claim_next(struct board_machine *b, struct mk_apply *a, const struct board_claim_next *c,
                      bool with_context);
 void board_claim_ready(const struct board_machine *b, const struct mk_surfaces *s,
-                       const struct board_wanted *q, struct mk_buf *answer);
+                       const struct board_wanted *q, struct board_opt_label worker,
+                       struct mk_buf *answer);
 /** Empties `claims` and `offers`. */
 void board_claims_reset(struct board_machine *b);
 void board_claims_save(const struct board_machine *b, struct mk_buf *out);

@@ -122,11 +122,13 @@ class Sharing:
             with contextlib.suppress(MosaikError):  # then they run out
                 await self.hold(names, 0)
 
-    async def attach(self, path: Path, *, once: Optional[str] = None, private: bool = False) -> str:
-        """Shares a file from one of the mandate's folders. Returns its id, "blake3:...".
-        With `private` it is encrypted, and only a private message can carry it."""
+    async def attach(self, path: Path, *, once: Optional[str] = None, private: bool = False, public: bool = False) -> str:
+        """Takes a file from one of the mandate's folders. Returns its id, "blake3:...", for `attachments`.
+        It is uploaded when it is first sent, and a private message encrypts it. With `public` it is uploaded
+        now, for every member to fetch; with `private` too, but only a private message can carry it."""
         return str((await self._share('attach', once, path=os.path.abspath(os.fsdecode(path)),
-                                      **({'private': private} if private else {})))['artifact'])
+                                      **({'private': True} if private else {}),
+                                      **({'public': True} if public else {})))['artifact'])
 
     async def fetch(self, artifact: str, *, once: Optional[str] = None) -> pathlib.Path:
         """Saves an artifact in HOME/inbox, once its hash is verified."""

@@ -165,7 +165,8 @@ class Tasks:
         return 0 if result.get('queued') else int(result['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
-        """Accepts the result of a task that this agent posted or reviews. The mandate must allow `review_task`."""
+        """Accepts the result of a task that this agent posted or reviews. The mandate must allow `review_task`.
+        Only a person accepts this agent's own result, unless the mandate has `answers = "agent"`."""
         return await self._trace('review_task', once, task=ref, verdict='accept', text=text)
 
     async def redo_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:

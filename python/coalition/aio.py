@@ -107,11 +107,13 @@ class Agent(Client, Sharing, Tasks):
                 yield item
 
     async def say(self, text: str, *, kind: str = 'say', to: Optional[str] = None, cites: Sequence[str] = (),
-                  once: Optional[str] = None, attachments: Sequence[str] = (), private: bool = False) -> str:
+                  once: Optional[str] = None, attachments: Sequence[str] = (), private: bool = False,
+                  public: bool = False) -> str:
         """Publishes a message under the agent's name, and mails it where the mandate has `mail`.
-        With `private`, or if it cites a private message, it is encrypted for `to` and this agent."""
+        With `to` it is encrypted for that member and this agent, unless it has `public`, or cites a task
+        and lacks `private`. One that cites a private message is always encrypted."""
         return await self._act('say', once, text=text, kind=kind, to=to, cites=cites, attachments=attachments,
-                               **({'private': private} if private else {}))
+                               **({'private': True} if private else {}), **({'public': True} if public else {}))
 
     async def publish(self, stream: str, value: Any, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
         """Appends a value to the stream that `speaks` declares as NAME:LAYOUT. The mandate counts it as `say`."""

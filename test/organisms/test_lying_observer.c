@@ -101,7 +101,7 @@ static const struct {
     const char *machine; /* a part of its name */
     uint16_t revision;
 } later_revisions[] = {{"signer", 3}, {"zipnet", 2},    {"atlas", 4},
-                       {"board", 7},  {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
+                       {"board", 8},  {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
 
 static void state_if_later(const struct mk_machine *m)
 {

@@ -127,7 +127,7 @@ def signed_change(team):
 
 def removal(team):
     """the tasks and messages of a removed member are marked, also those of its earlier keys"""
-    team.does('society', 'remove', 'team', 'eve')
+    team.does('society', 'remove', 'team', 'eve', '--no-hold-tasks')
     until(lambda: seen(team, 'eve').get('state') == 'removed', 'the removal')
     gone = {'sponsor': 'eve', 'state': 'removed'}
     mail = [x for x in do(team, 'bob', 'wait', '--after', '0.0.0')['items'] if x['news'] == 'mail']

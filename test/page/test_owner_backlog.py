@@ -201,7 +201,7 @@ def questions(s, do):
     do('sees', '#needs .problem', 'Write an answer')
     assert do('title').startswith('(1)')
     do('fill', 'Your answer', 'Use <b>SQLite</b>.')
-    s.alice.tool('update_task', task=task, answer='MIT')
+    s.page.call('update_task', task=task, answer='MIT')
     ask(text := 'SQLite or <b>Postgres</b>?\n[Both](https://db.example) pass **all** "tests" & <img src=x>.\n' + 'x' * 150)
     do('sees', '#needs .question', 'bob asks about Choose a <b>database.*Postgres')
     assert do('texts', '.question .prose') == [text] and do('count', 'main :is(b, img)') == 0

@@ -106,7 +106,7 @@ def backlog(s):
     s.act('alice', 'take_task', task=s.tasks['notes'], minutes=20)
     s.act('carol', 'hold', names=['src/parser/**', 'docs/grammar.md'], minutes=45)
     s.act('alice', 'say', text='The parser comes first this week. Please leave src/parser to whoever holds it.')
-    s.act('carol', 'say', text='The lexer is in. The report is attached.', to='alice', attachments=report)
+    s.act('carol', 'say', text='The lexer is in. The report is attached.', to='alice', attachments=report, public=True)
     s.do('sees', '#states', 'All tasks 10In review 1In progress 2Ready 2Blocked 3Failed 0Done 1Cancelled 1')
     for key, text in (('parser', r'carol is working on it until .* \(4\d min\)'), ('fuzz', 'Waits for Parse expressions'),
                       ('installer', 'Stuck: Set up a Windows runner was cancelled'), ('cache', 'carol submitted a result'),

@@ -40,11 +40,44 @@ def text(team, alice, bob, eve):
     assert not bob.tool('tasks', task=task).get('messages')
     assert receive(alice, bob.tool('say', text=SECRET, to='alice', cites=[row['ref']]))['private']
     alice.fails('argument', 'say', text=SECRET, cites=[sent['ref']])
+    alice.fails('argument', 'say', text=SECRET, to='bob', cites=[sent['ref']], public=True)
     body = eve.tool('verify', ref=sent['mail'])['items'][0]['untrusted']['act']['body']
-    copied = receive(bob, eve.tool('say', text=body, to='bob'))
+    copied = receive(bob, eve.tool('say', text=body, to='bob', public=True))
     assert copied['unreadable'] and copied['untrusted'] == '', copied
     for size in 0, 4000:
         assert receive(bob, alice.tool('say', text='\U0001f511' * size, to='bob', private=True))['untrusted'] == '\U0001f511' * size
+
+
+def defaults(team, alice, bob, eve):
+    """a message to one member is private with its files, unless it cites a task or is marked public"""
+    def readers(sent):
+        receive(bob, sent)
+        return ['words' in str(door.tool('verify', ref=sent['mail'])) for door in (alice, bob, eve)]
+
+    assert readers(team.ask('agent', 'do', 'alice', 'say', 'My words', '--to', 'bob')) == [True, True, False]
+    assert readers(alice.tool('say', text='My words', to='bob/web', private=False, public=False)) == [True, True, False]
+    assert all(readers(alice.tool('say', text='My words', to='bob', public=True)))
+    task = alice.tool('post_task', text='Plan')
+    for name in task['task'], task['ref']:
+        assert all(readers(alice.tool('say', text='My words', to='bob', cites=[name])))
+    assert len(eve.tool('tasks', task=task['task'])['messages']) == 2
+
+    path = outbox(team, f'{SECRET}.txt', SECRET.encode())
+    staged = team.ask('agent', 'do', 'alice', 'attach', path)['artifact']
+    pathlib.Path(path).unlink()
+    for once in 'first', 'first', 'second':
+        sent = alice.tool('say', text='Here', to='bob', attachments=[staged], once=once)
+    [artifact] = receive(bob, sent)['attachments']
+    got = bob.tool('fetch', artifact=artifact)
+    assert (pathlib.Path(got['path']).read_text(), got['untrusted'], sent['attachments']) == (SECRET, f'{SECRET}.txt', [artifact])
+    eve.fails('refused', 'fetch', artifact=artifact)
+    eve.fails('not_found', 'fetch', artifact=staged)
+
+    logs = [alice.tool('attach', path=outbox(team, 'log.txt', content))['artifact'] for content in (b'one', b'', b'unsent')]
+    alice.tool('update_task', task=task['task'], attachments=logs[:2])
+    assert [pathlib.Path(eve.tool('fetch', artifact=log)['path']).read_bytes() for log in logs[:2]] == [b'one', b'']
+    team.does('artifact', 'rm', logs[2], '--home', 'alice')
+    assert not list((team.folder / 'alice/private/staged').iterdir())
 
 
 def refusals(team, alice, bob, eve):
@@ -52,11 +85,13 @@ def refusals(team, alice, bob, eve):
     for to in '', 'all', '1' * 40, '0' * 64:
         alice.fails('argument', 'say', text=SECRET, to=to, private=True)
     (team.folder / 'alice/mandate.toml').write_text('[may]\nsay = "999/h"\n')
-    alice.fails('argument', 'say', text=SECRET, to='bob', private=True)
+    assert '`public`' in alice.fails('argument', 'say', text=SECRET, to='bob')['what']
     (team.folder / 'alice/mandate.toml').write_text(mandate())
     path = outbox(team, 'public.txt', b'public')
-    public, private = (alice.tool('attach', path=path, private=choice)['artifact'] for choice in (False, True))
-    alice.fails('argument', 'say', text=SECRET, to='bob', private=True, attachments=[public])
+    public, private = (alice.tool('attach', path=path, **{choice: True})['artifact'] for choice in ('public', 'private'))
+    alice.fails('argument', 'say', text=SECRET, to='bob', attachments=[public])
+    alice.fails('argument', 'say', text=SECRET, to='bob', private=True, public=True)
+    alice.fails('argument', 'attach', path=path, private=True, public=True)
     for tool in 'say', 'post_task':
         alice.fails('argument', tool, text=SECRET, attachments=[private])
 
@@ -77,11 +112,12 @@ def files(team, alice, bob, eve):
 
 
 def page(team, alice, bob, eve):
-    """the owner reads and writes private messages; another owner sees only that they exist"""
+    """both members' owners read private messages; another owner sees only that they exist"""
     own, other = Page(team, 'alice', '--write'), Page(team, 'eve')
-    assert receive(bob, own.call('say', text=SECRET, to='bob', private='true'))['private']
+    assert receive(bob, own.call('say', text=SECRET, to='bob'))['private']
     mine, theirs = (until(lambda: p.call('page_view').get('mail'), 'the mail')['items'] for p in (own, other))
     assert mine[0]['text'] == SECRET and mine[1]['files'][0]['name'] == f'{SECRET}.pdf', mine
+    assert until(lambda: Page(team, 'bob').call('page_view').get('mail'), 'the mail')['items'][0]['text'] == SECRET
     assert theirs[0]['unreadable'] and SECRET not in str(theirs), theirs
     assert own.request('POST', own.path + 'fetch', json.dumps({'artifact': mine[1]['files'][0]['artifact']}))[2].startswith(SECRET.encode())
 
@@ -93,12 +129,12 @@ def python(team, alice, bob, eve):
 
     async def main():
         async with agent('alice') as a, agent('bob') as b:
-            artifact = await a.attach(outbox(team, 'a.txt', SECRET.encode()), private=True)
-            await a.say(SECRET, to='bob', private=True, attachments=[artifact])
-            while not (got := [news for news in await b.wait() if artifact in news.attachments]):
+            artifact = await a.attach(outbox(team, 'a.txt', SECRET.encode()))
+            await a.say(SECRET, to='bob', attachments=[artifact])
+            while not (got := [news for news in await b.wait() if news.attachments]):
                 pass
             assert (got[0].text, got[0].private, got[0].key_changed) == (SECRET, True, False)
-            assert (await b.fetch(artifact)).read_text() == SECRET
+            assert (await b.fetch(got[0].attachments[0])).read_text() == SECRET
     asyncio.run(asyncio.wait_for(main(), 2 * PATIENCE))
 
 
@@ -134,5 +170,5 @@ def disks(team, alice, bob, eve):
 with running_team() as bed:
     join_alice_and(bed, 'bob', 'eve')
     doors = [bed.stack.enter_context(bed.door(name)) for name in ('alice', 'bob', 'eve')]
-    failed = play([text, refusals, files, page, python, key_change, disks], bed, *doors)
+    failed = play([text, defaults, refusals, files, page, python, key_change, disks], bed, *doors)
 sys.exit(1 if failed else 0)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from build_bed import use_engine
 from clocks import DAY
+from door_bed import let_agent_answer
 from program import PROGRAM
 from stored_bed import (WAIT, Client, agree, ask, at_dates, berths, events, facts, fetch, holds, hosting, hosts_of, ids, ledger, main,
                         no_repair, nodes, noise, ordering, own_logs, own_replay, pick, pledge, proposals, recorded, refused, replayed, run,
@@ -333,6 +334,8 @@ def society_then(f):
             taken = bob('take_task', task=t['answered'])
             assert 'Acme' in json.dumps(taken) and 'payments' in json.dumps(taken), taken
         with holds('an answer resumes the task, and keeps it for the asker'):
+            assert 'error' in alice.tries('update_task', task=t['asked'], answer='In euros')
+            let_agent_answer('alice')
             alice('update_task', task=t['asked'], answer='In euros')
             until(lambda: alice('tasks', task=t['asked']).get('assignee') == 'bob', 'the assignment')
             until(lambda: 'In euros' in json.dumps(bob.news(1)), 'the news')

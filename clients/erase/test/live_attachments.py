@@ -38,7 +38,7 @@ def attach(team, name, content, *options, file='data.log'):
     path = team.folder / name / 'outbox' / file
     path.parent.mkdir(exist_ok=True)
     path.write_bytes(content)
-    artifact = do(team, name, 'attach', path, *options)['artifact']
+    artifact = do(team, name, 'attach', path, *(options or ['--public']))['artifact']
     path.unlink()
     return artifact
 

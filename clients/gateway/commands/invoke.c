@@ -520,6 +520,8 @@ int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const
 
     v.arguments = path != NULL ? json_pack("{s:s}", "path", door_path_absolute(&t->arena, path))
                                : json_pack("{s:s}", "artifact", coa_tool_word(t, "ID", 0));
+    if (path != NULL)
+        json_object_set_new(v.arguments, "public", json_true());
     if (strcmp(tool, "detach") == 0)
         json_object_update_new(v.arguments, json_pack("{s:b,s:b}", "explain", true, "missing_ok",
                                                       coa_tool_has(t, "--missing-ok")));

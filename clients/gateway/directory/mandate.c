@@ -246,8 +246,8 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
     if (m->compatibility.n > 0 && !mk_str_is(m->compatibility, "0.2") &&
         !mk_str_is(m->compatibility, "0.3") && !mk_str_is(m->compatibility, "0.4"))
         rv = mk_fault(reterr, MK_EMALFORMED, COMPATIBILITY_RULE);
-    if (m->answers.n > 0 && !mk_str_is(m->answers, "owner"))
-        rv = mk_fault(reterr, MK_EMALFORMED, "answers: write \"owner\", or leave the key out");
+    if (m->answers.n > 0 && !mk_str_is(m->answers, "owner") && !mk_str_is(m->answers, "agent"))
+        rv = mk_fault(reterr, MK_EMALFORMED, "answers: write \"owner\" or \"agent\"");
     json_decref(may);
     return rv;
 }

@@ -9,6 +9,9 @@
 #define DOOR_MEMORY "memory:notes" /* where `write` goes unless it names a surface */
 #define DOOR_OUTBOX "outbox"       /* folders of HOME */
 #define DOOR_INBOX "inbox"
+/* The default. New mandates state it, so that it also binds a gateway of 0.7.0. */
+#define DOOR_MANDATE_ANSWERS \
+    "answers = \"owner\" # only a person answers questions and accepts this agent's own results\n"
 
 /** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
  * confirm_over, compatibility?, offline?, git_results?, answers?, calls?: [{role, name, rate,

@@ -182,8 +182,8 @@ function navigated() {
   refresh();
 }
 
-function replyTo(member, privately) {
-  if (privately) setField($('message').form.elements.private, privately);
+function replyTo(member) {
+  setField($('message').form.elements.public, '');
   setField($('message').form.elements.to, member);
   task = shown.task = undefined; // its panel may cover the messages
   location.hash = href({task: ''});
@@ -195,9 +195,9 @@ document.addEventListener('click', (event) => {
   const {target} = event;
   // After the first click of a double click, another request's button may be under the pointer.
   if (event.detail > 1 && target.matches('form button')) event.preventDefault();
-  const {unfold, save: wanted, discard: draft, reply, private: privately} = target.closest('button')?.dataset ?? {};
+  const {unfold, save: wanted, discard: draft, reply} = target.closest('button')?.dataset ?? {};
   if (wanted) save(wanted);
-  if (reply) replyTo(reply, privately);
+  if (reply) replyTo(reply);
   if (draft) {
     discard(draft);
     unfolded.delete(draft);

@@ -51,13 +51,13 @@ export const message = (item, now, you) => h('li', {'data-key': item.index, clas
     item.unreadable ? hint('Encrypted. Your agent’s key cannot read it.') :
       [prose(`message ${item.index}`, item.text, 240, 5), files(item.files)],
     access.write && item.to === you &&
-      h('button', {class: 'link', 'data-reply': memberOf(item.from), 'data-private': item.private ? 'true' : ''}, 'Reply'),
+      h('button', {class: 'link', 'data-reply': memberOf(item.from)}, 'Reply'),
     memberOf(item.from) === you && !item.notice && messageEraser(item.index)));
 
 const compose = ({agents}) => form('message', {action: (args) => ({tool: 'say', args})},
   field('New message', 'textarea', {id: 'message', name: 'text', rows: 2, required: ''}),
   buttons(choice('To', 'to', '', [['', 'Everyone else'], ...[...agents].sort().map((agent) => [agent, agent])]),
-    choice('Readable by', 'private', '', [['', 'All members'], ['true', 'Recipient only']]),
+    choice('Readable by', 'public', '', [['', 'Recipients only'], ['true', 'All members']]),
     button('Send', 'send')));
 
 function messages({mail: all, now_ms: now, society}) {

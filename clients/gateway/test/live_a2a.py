@@ -19,8 +19,8 @@ from tap import PATIENCE, play, until
 import coalition
 from coalition.board import Board
 
-MANDATE = '[may]\n' + ''.join(f'{tool} = "999/h"\n' for tool in ('post_task', 'take_task', 'finish_task', 'review_task', 'attach', 'fetch',
-                                                                  'update_task'))
+MANDATE = 'answers = "agent"\n[may]\n' + ''.join(
+    f'{tool} = "999/h"\n' for tool in ('post_task', 'take_task', 'finish_task', 'review_task', 'attach', 'fetch', 'update_task'))
 
 
 class Sender(WebDoor):

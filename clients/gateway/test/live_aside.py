@@ -11,7 +11,7 @@ import tempfile
 from typing import Any
 
 from clocks import DAY, clock_variables, set_clock
-from door_bed import Door
+from door_bed import Door, let_agent_answer
 from tap import play, until
 from team_bed import Team
 
@@ -84,6 +84,7 @@ def main(folder: pathlib.Path) -> Any:
         team.founder.says('ready')
         for name in 'ann', 'bob':
             team.join(name)
+        let_agent_answer(folder / 'ann')
         team.ann, team.bob = (team.stack.enter_context(team.door(name)) for name in ('ann', 'bob'))
         return play([question, keeping, leaving], team, go_on=True)
 

@@ -116,7 +116,7 @@ def retries(team):
     assert bob.python(clone(team), lambda me: me.post_task('Deploy', once='deploy')) == bob.do(team.folder, *words)['ref']
     with bob.mcp(clone(team)) as first, bob.mcp(clone(team)) as second:
         for door in first, second:
-            door.send(door.calling('say', {'text': 'Both', 'to': 'ann', 'once': 'both'}))
+            door.send(door.calling('say', {'text': 'Both', 'to': 'ann', 'public': True, 'once': 'both'}))
         assert len({door.receive()['result']['structuredContent']['ref'] for door in (first, second)}) == 1
     other = {bob.do(clone(team), 'post_task', 'Other', '--once', 'deploy')['task'] for _ in range(2)}
     assert len(other) == 1 and task not in other

@@ -65,7 +65,7 @@ class Team:
         for i in range(NOTES):
             self.ann.tool('write', key=f'note{i}', value=prose(2000))
         for _ in range(MESSAGES):
-            self.ann.tool('say', to='ann', text=prose(1000))
+            self.ann.tool('say', to='ann', text=prose(1000), public=True)
 
     def does(self, host, *words):
         ran = self.wan.run(host, PROGRAM, *words)

@@ -85,7 +85,7 @@ def a_full_disk(team):
     (home / 'outbox').mkdir(exist_ok=True)
     (home / 'outbox/data').write_bytes(data := os.urandom(100_000))
     with team.door('disk/bob') as door:
-        artifact = door.tool('attach', path=str(home / 'outbox/data'))['artifact']
+        artifact = door.tool('attach', path=str(home / 'outbox/data'), public=True)['artifact']
         with full(disk):
             error = door.value('fetch', artifact=artifact, once='f')['error']
             refused_for_lack_of_room(error, home)

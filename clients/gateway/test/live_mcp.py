@@ -138,7 +138,7 @@ def exchange(bed):
             acts.append(heard['untrusted'])
             return ref
 
-        handoff = say(ann, 'handoff', to=pathlib.Path(homes[1]).name)
+        handoff = say(ann, 'handoff', to=pathlib.Path(homes[1]).name, public=True)
         say(ben, 'done', say(ben, 'accept', handoff))
         retract = say(ann, 'retract', handoff)
         assert 'Reconcile' in ben.fails('refused', 'say', once='r', text='x', kind='reconcile', cites=[retract])['what']

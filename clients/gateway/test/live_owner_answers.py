@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""`answers = "owner"` in a mandate, in a real society. Speaks TAP."""
+"""Only a person answers a question or accepts the agent's own result, in a real society. Speaks TAP."""
+import asyncio
 import json
 import os
 import pty
@@ -7,10 +8,13 @@ import socket
 import subprocess
 from typing import Any
 
-from door_bed import PERSON
+from door_bed import PERSON, let_agent_answer
 from program import PROGRAM
 from tap import PATIENCE, until
 from team_bed import Team, play_in_team
+
+from coalition import aio
+from mosaik import MosaikError
 
 QUESTION = 'deferred:question'
 
@@ -31,7 +35,7 @@ def typed(team: Team, reply: bytes, *words: str) -> int:
     return ran.returncode
 
 
-def on_socket(team: Team, **call: Any) -> Any:
+def on_socket(team: Team, tool: str = 'update_task', **call: Any) -> Any:
     """A call as the owner's page and the Python client send it."""
     home = str(team.folder / 'ann')
     hello = {'kind': 'command', 'protocol': 1, 'home': home.encode().hex(), 'folder': home.encode().hex(), 'with': [], 'tickets': [],
@@ -40,7 +44,7 @@ def on_socket(team: Team, **call: Any) -> Any:
         connection.settimeout(PATIENCE)
         connection.connect(os.path.join(home, 'door.sock'))
         with connection.makefile('rw') as lines:
-            for message in {'hello': hello}, {'call': {'id': 1, 'tool': 'update_task', **call}}:
+            for message in {'hello': hello}, {'call': {'id': 1, 'tool': tool, **call}}:
                 print(json.dumps(message), file=lines, flush=True)
                 reply = json.loads(lines.readline())
                 assert 'refused' not in reply, reply
@@ -48,10 +52,10 @@ def on_socket(team: Team, **call: Any) -> Any:
 
 
 def refused(team: Team) -> None:
-    """a model can add notes and tags, but cannot end the question in any way"""
+    """an invitee's model can add notes and tags, but cannot end the question in any way"""
     team.join('ann')
     mandate = team.folder / 'ann/mandate.toml'
-    mandate.write_text('answers = "owner"\noffline = true\n' + mandate.read_text().replace('offline = ', '# offline = '))
+    mandate.write_text('offline = true\n' + mandate.read_text().replace('offline = ', '# offline = '))
     with team.door('ann') as ann:
         task = asked(ann)
         ways: list[tuple[str, dict[str, Any]]] = [
@@ -84,6 +88,54 @@ def answered(team: Team) -> None:
             ann.tool('finish_task', task=task, result='Done')
 
 
+def handed_in(door: Any) -> str:
+    task: str = door.tool('post_task', text='Write the parser', review=True)['task']
+    door.tool('take_task', task=task)
+    assert door.tool('finish_task', task=task, result='It works')['state'] == 'review'
+    return task
+
+
+def reviews(team: Team) -> None:
+    """no worker or program of a member accepts its result, or closes the task instead; its owner or another member does"""
+    async def in_python(task: str) -> None:
+        async with aio.Agent(team.folder / 'ann/coalition.toml', home=team.folder / 'ann', timeout=PATIENCE) as me:
+            await me.accept_task(task)
+
+    team.does('agent', 'join', 'team', '--name', 'boss')
+    with team.door('ann') as ann, team.door('boss') as boss:
+        first, second, third = (handed_in(ann) for _ in range(3))
+        ann.fails('mandate', 'review_task', task=first, verdict='accept')
+        boss.fails('mandate', 'review_task', task=handed_in(boss), verdict='accept')
+        assert 'person' in team.does('agent', 'do', 'ann', 'review_task', first, 'accept', '--worker', 'another', status=1)
+        try:
+            asyncio.run(in_python(first))
+            raise AssertionError('a program accepted it')
+        except MosaikError as error:
+            assert 'person' in str(error), error
+        assert typed(team, b'n\n', 'review_task', first, 'accept') == 1
+        assert typed(team, b'y\n', 'review_task', first, 'accept') == 0
+        assert on_socket(team, 'review_task', arguments={'task': second, 'verdict': 'accept'}, confirmed=True, by_owner=True)['state'] == 'done'
+        ann.tool('review_task', task=third, verdict='redo', text='Again')
+        ann.fails('mandate', 'review_task', task=third, verdict='close')
+        ann.tool('update_task', task=third, reviewer='boss')
+        ann.tool('take_task', task=third)
+        ann.tool('finish_task', task=third, result='Better')
+        assert boss.tool('review_task', task=third, verdict='accept')['state'] == 'done'
+
+
+def stated(team: Team) -> None:
+    """a mandate without the key has the rule too, and only `answers = "agent"` lifts it, of which an invitee is told"""
+    mandate = team.folder / 'boss/mandate.toml'
+    mandate.write_text('[may]\n' + ''.join(f'{verb}_task = "99/h"\n' for verb in ('post', 'take', 'finish', 'review', 'update')))
+    with team.door('boss') as boss:
+        calls = [('update_task', {'task': asked(boss), 'answer': 'Acme'}), ('review_task', {'task': handed_in(boss), 'verdict': 'accept'})]
+        for tool, arguments in calls:
+            boss.fails('mandate', tool, **arguments)
+        let_agent_answer(mandate.parent)
+        assert [boss.tool(tool, **arguments)['state'] for tool, arguments in calls] == ['ready', 'done']
+    assert 'its own results' in team.does('agent', 'join', team.invite('cy', '--mandate', mandate), status=2)
+
+
 def queued(team: Team) -> None:
     """of the changes that are queued offline, only the owner's end a question"""
     with team.door('ann', timeout=2) as ann:
@@ -106,4 +158,4 @@ def misspelt(team: Team) -> None:
 
 
 if __name__ == '__main__':
-    play_in_team(refused, answered, queued, misspelt)
+    play_in_team(refused, answered, reviews, stated, queued, misspelt)

@@ -100,7 +100,7 @@ def names(bed):
     ann, ben = (pathlib.Path(home).name for home in homes)
     with Door(bed.file, '--home', homes[0], '--with', homes[1]) as door, Door(bed.file, '--with', homes[0]) as reader:
         tick = door.newest('prices:EUR/USD')['ref']
-        door.tool('say', once='a', text='over to you', to=ben, cites=[tick])
+        door.tool('say', once='a', text='over to you', to=ben, cites=[tick], public=True)
         act = door.newest(f'{ann}:acts')['untrusted']
         assert (act['to'], act['cites']) == (ben, [tick]), act
         door.tool('post_task', once='a', text='add', cites=[tick])

@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from clocks import DAY, clock_variables, set_clock
-from door_bed import PERSON
+from door_bed import PERSON, let_agent_answer
 from program import PROGRAM, run
 from queue_bed import client, crash_gateway, drained, entries, files_with, news, pages, set_mandate
 from tap import NEVER, PATIENCE, play, until
@@ -273,6 +273,8 @@ def aside(team):
     def ask(task, question):
         ann.tool('take_task', task=task)
         ann.tool('update_task', task=task, question=question)
+    for name in 'ann', 'bob':
+        let_agent_answer(team.folder / name)
     asked, kept, lost, answered, overtaken = (post(ann, f'Aside {i}') for i in range(5))
     for task in answered, overtaken:
         ask(task, 'Keep the data?')
@@ -302,6 +304,7 @@ def aside(team):
     questions = [ann.tool('tasks', task=task).get('question', {}).get('untrusted') for task in (asked, lost, answered, overtaken)]
     assert questions == ['Which port?', None, None, 'Delete the backups too?'], questions
     assert ann.tool('tasks', task=kept)['assignee'] == 'bob' and history(lost)[-1][1].endswith('Too late?')
+    set_mandate(team, 'bob')
 
 
 def reboot(team):
@@ -454,6 +457,20 @@ def mandate(team):
     drained(team, 'cat')
     assert (titles('Dropped'), titles('Kept')) == (0, 1)
     team.does('agent', 'stop', 'cat')
+
+
+def attached(team):
+    """a file that is attached offline is encrypted and uploaded with its message"""
+    rules, file = team.folder / 'bob/mandate.toml', team.folder / 'bob/outbox/offer.txt'
+    rules.write_text('folders = ["outbox"]\n' + rules.read_text() + 'attach = "9/h"\n')
+    file.parent.mkdir(exist_ok=True)
+    file.write_text('4200')
+    with outage(team) as bob:
+        queued(bob, 'say', text='The offer', to='ann', attachments=[bob.tool('attach', path=str(file))['artifact']])
+    deliver(team)
+    set_mandate(team, 'bob')
+    [sent] = until(lambda: [row for row in news(ann) if row.get('untrusted') == 'The offer'], 'the message')
+    assert sent['private'] and (team.folder / 'bob/private/files' / sent['attachments'][0].removeprefix('blake3:')).exists()
 
 
 def leaving(team):
@@ -681,7 +698,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, fields, several_edits, tags, aside, reboot,
+            failed = play([opt_in, arrives, conflicts, fields, several_edits, tags, aside, attached, reboot,
                            unseen_edit, erased, mandate, leaving, narrowed, new_key, python, bounds, mistakes,
                            interrupted, weeks_later, late_date, archived, restored, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

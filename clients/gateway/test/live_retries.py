@@ -122,7 +122,7 @@ def lost_answers():
     file.write_text('A log')
     calls = {'take_task': {'task': taken}, 'finish_task': {'task': taken, 'outcome': 'give_back'},
              'update_task': {'task': own, 'priority': 1, 'if_version': 1}, 'review_task': {'task': own, 'verdict': 'accept'},
-             'attach': {'path': str(file)}}
+             'attach': {'path': str(file), 'public': True}}
     first = {tool: t.bob.tool(tool, once='arrived', **arguments) for tool, arguments in calls.items()}
     t.ann_does(taken)
     t.bob.tool('review_task', task=own, verdict='redo', text='Again')

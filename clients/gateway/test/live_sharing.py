@@ -106,8 +106,8 @@ def mail(team):
     """mail waits for an absent agent; a new process misses nothing and sees nothing twice"""
     alice, bob, carol = (team.member(name) for name in ('alice', 'bob', 'carol'))
     with team.door(alice) as a:
-        said = a.tool('say', once='a', text='Review the parser.\u202e', kind='handoff', to=bob.name)
-        assert a.tool('say', once='a', text='Review the parser.\u202e', kind='handoff', to=bob.name)['mail'] == said['mail']
+        said = a.tool('say', once='a', text='Review the parser.\u202e', kind='handoff', to=bob.name, public=True)
+        assert a.tool('say', once='a', text='Review the parser.\u202e', kind='handoff', to=bob.name, public=True)['mail'] == said['mail']
         for i in range(25):
             a.tool('say', once=once(), text=str(i))
         a.fails('argument', 'say', once=once(), text='x', to='nobody')
@@ -185,7 +185,7 @@ def artifacts(team):
         artifact = a.tool('attach', once=once(), path='obey me; $(x).tar.gz')['artifact']
         empty = a.tool('attach', once=once(), path=str(alice / 'outbox/empty'))['artifact']
         assert empty == 'blake3:af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262'
-        a.tool('say', once=once(), text='Here.', to=bob.name, attachments=[artifact, empty])
+        a.tool('say', once=once(), text='Here.', to=bob.name, attachments=[artifact, empty], public=True)
         assert [i for i in news(b, 'mail', after='26.0.0') if 'attachments' in i][0]['attachments'] == [artifact, empty]
         assert pathlib.Path(b.tool('fetch', once=once(), artifact=empty)['path']).read_bytes() == b''
         digits = artifact.removeprefix('blake3:')
@@ -207,7 +207,7 @@ def resuming(team):
     data = random.Random(2).randbytes(200_000)
     (alice / 'outbox/data').write_bytes(data)
     with team.door(alice) as a:
-        artifact = a.tool('attach', once=once(), path='data')['artifact']
+        artifact = a.tool('attach', once=once(), path='data', public=True)['artifact']
         a.tool('hold', once=once(), names=['left/behind'])
         peer = a.tool('overview')['you']['peer']
         assert run('workspace', 'evict', team.up.file, peer, '--key', team.up.key)[0] == 0
@@ -219,7 +219,7 @@ def resuming(team):
         bond.execute(b'\3' + digest + u32(len(data)) + b'\0', timeout=PATIENCE)
         bond.execute(b'\4' + digest + u32(0) + type_of('bytes').encode(bytes(60 << 10)), timeout=PATIENCE)
     with team.door(alice) as a:
-        assert a.tool('attach', once=once(), path='data')['artifact'] == artifact
+        assert a.tool('attach', once=once(), path='data', public=True)['artifact'] == artifact
 
 
 def folders(team):
@@ -271,7 +271,7 @@ def python(team):
                     await b._call('hold', once=once(), names=['lib/x.py'], extra={'ms': ms})
                     break
             artifact = await a.attach(alice / 'outbox/a.txt')
-            await a.say('Here.', to=bob.name, attachments=[artifact])
+            await a.say('Here.', to=bob.name, attachments=[artifact], public=True)
             seen = []
             while not (any(n.name == 'lib/x.py' for n in seen) and any(n.sender == alice.name for n in seen)):
                 seen += await b.wait()

@@ -322,7 +322,7 @@ def attachments(team, ann, bob):
     """a note takes attachments, which have no deadline in a society"""
     (team.folder / 'bob/outbox').mkdir(exist_ok=True)
     (team.folder / 'bob/outbox/log.txt').write_text('It fails')
-    attached, task = bob.tool('attach', path=str(team.folder / 'bob/outbox/log.txt')), post(ann, 'Needs a log')
+    attached, task = bob.tool('attach', path=str(team.folder / 'bob/outbox/log.txt'), public=True), post(ann, 'Needs a log')
     assert attached['no_deadline'] and bob.tool('update_task', task=task, attachments=[attached['artifact']])['note_added']
     assert ann.tool('tasks', task=task)['history'][0]['attachments'] == [attached['artifact']]
 

@@ -10,7 +10,7 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from door_bed import Door
+from door_bed import Door, let_agent_answer
 from live_bed import ask, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play
@@ -96,6 +96,8 @@ def plans(up, _):
         assert bob.act('finish_task', task=first, result='x' * 11_000)['state'] == 'review'
         assert ann.news() == [('submitted', first)] and bob.states(state='mine') == {first: 'review'}
         assert ann.tool('tasks', task=first)['untrusted']['result'] == 'x' * 11_000
+        bob.refused('mandate', 'review_task', task=first, verdict='accept')
+        let_agent_answer(bob.home)
         bob.refused('refused', 'review_task', task=first, verdict='accept')
         assert ann.act('review_task', task=first, verdict='redo', text='shorter')['state'] == 'ready'
         assert bob.news() == [('redo', first)]

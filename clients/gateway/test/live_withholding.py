@@ -13,7 +13,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from clocks import DAY, clock_variables, set_clock
-from door_bed import Door
+from door_bed import Door, let_agent_answer
 from tap import PATIENCE, play, until
 from team_bed import Team
 
@@ -167,6 +167,8 @@ def closing(team):
     ann, bob = start(team)
     held = post(ann, 'Held')
     task = post(ann, 'Blocked', after=[held], review=True)
+    for name in 'ann', 'bob':
+        let_agent_answer(team.folder / name)
     post(ann, 'Subtask', parent=task)
     bob.tool('take_task', task=held)
     assert 'nobody holds' in ann.fails('stale', 'review_task', task=held, verdict='close')['what']

@@ -12,7 +12,7 @@ import tempfile
 from typing import Any
 
 from clocks import clock_variables, set_clock
-from door_bed import Door
+from door_bed import Door, let_agent_answer
 from program import run
 from tap import play, until
 from team_bed import Team
@@ -47,9 +47,14 @@ def finish(door: Door, task: str) -> None:
     door.tool('finish_task', task=task, result='Done')
 
 
+def claims(door: Door) -> str:
+    return str(door.tool('read', surface='board:claims', limit=50)['items'])
+
+
 def kept(team: Any) -> None:
-    """a kept or answered task waits for its worker, even after another has given it back"""
+    """a kept or answered task goes to another worker only by its id, and waits again when that gives it back"""
     ann, web, api = team.ann, team.web, team.api
+    let_agent_answer(team.folder / 'ann')
     for aside in {'keep': True}, {'question': 'Which table?'}:
         task = ann.tool('post_task', text='Migrate the orders', priority=0)['task']
         other = ann.tool('post_task', text='Correct the footer', priority=4)['task']
@@ -59,7 +64,12 @@ def kept(team: Any) -> None:
             assert ann.tool('update_task', task=task, answer='orders')['assignee_label'] == 'web'
         assert 'assigned' not in [row['news'] for row in news(api)]
         finish(api, other)
-        assert api.tool('take_task')['assignee_label'] == 'web'
+        api.fails('not_found', 'take_task')
+        before = claims(api)
+        api.fails('not_found', 'take_task')
+        assert claims(api) == before  # the board has told it that the task is not for it
+        taken = api.tool('take_task', task=task)
+        assert taken['assignee_label'] == 'web' and 'unfinished work' in taken['warning'], taken
         api.tool('finish_task', task=task, outcome='give_back')
         shown = ann.tool('tasks', task=task)
         assert shown['assignee_label'] == 'web' and 'for-worker' not in str(shown), shown
@@ -94,6 +104,7 @@ def assigned(team: Any) -> None:
     ann.tool('update_task', task=task, tags=['ui'])
     other = ann.tool('post_task', text='Correct the footer', priority=4)['task']
     finish(api, other)
+    api.fails('not_found', 'take_task')
     assert web.tool('take_task')['tags']['untrusted'] == ['ui']
     web.fails('refused', 'update_task', task=task, hand_to='bob/web')
     web.tool('update_task', task=task, hand_to='bob/api')
@@ -111,7 +122,7 @@ def messages(team: Any) -> None:
     """a message reaches the worker that it names, and says where to reply"""
     ann, web, api = team.ann, team.web, team.api
     for private in False, True:
-        assert 'warning' not in api.tool('say', to='bob/web', text='May I?', private=private)
+        assert 'warning' not in api.tool('say', to='bob/web', text='May I?', public=not private)
         [asked] = mail_until(web, 'May I?')
         assert (asked['from'], asked['reply_to'], asked.get('private', False)) == ('bob', 'bob/api', private), asked
         web.tool('say', to=asked['reply_to'], text='Yes', cites=[asked['ref']])

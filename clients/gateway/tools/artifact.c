@@ -7,9 +7,11 @@
 #include "gateway/calls/lookups.h"
 #include "gateway/tools/artifact.h"
 #include "gateway/tools/private.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/transfer.h"
 
+#include <internal/cleanup.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/refusal.h>
@@ -192,22 +194,29 @@ static bool artifact_find(struct door_call *c, struct door_artifact *io, const c
 {
     const int rv = door_artifact_find(c, io);
 
-    if (rv == MK_ENOTFOUND && door_patience_ended(c))
-        door_fail(c, "not_found", "%s: %.8s… was not attached, or has been removed or lost",
-                  argument, MK_HEX(&io->copy.artifact));
-    return rv == 0;
+    if (rv != MK_ENOTFOUND || !door_patience_ended(c))
+        return rv == 0;
+    door_fail(c, "not_found", "%s: %.8s… was not attached, or has been removed or lost", argument,
+              MK_HEX(&io->copy.artifact));
+    door_advise(c, "Use the id that the task or message shows. A file reaches the hosts only with "
+                   "one of those, or if it is attached with `public`.");
+    return false;
 }
 
 bool door_attachments(struct door_call *c, struct mk_ids *ret)
 {
-    json_t *given = json_object_get(c->arguments, "attachments");
+    /* The files of a private message have other ids than its caller gave. */
+    const json_t *plan = json_object_get(c->record, "letter");
+    json_t *given =
+        json_object_get(web_has(plan, "attachments") ? plan : c->arguments, "attachments");
     struct mk_id *v = mk_arena_take(&c->arena, (json_array_size(given) + 1) * sizeof *v);
     const bool checks = c->record == NULL && artifact_target(c->door) != NULL;
 
     *ret = (struct mk_ids){v, json_array_size(given)};
     for (size_t i = 0; i < ret->n; i++) {
         if (!door_artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
-            (checks && !(artifact_find(c, &(struct door_artifact){{v[i]}}, "attachments") &&
+            (checks && !(door_staged_send(c, &v[i]) &&
+                         artifact_find(c, &(struct door_artifact){{v[i]}}, "attachments") &&
                          door_private_check_attachment(c, &v[i]))))
             return false;
     }
@@ -220,8 +229,13 @@ bool door_attachments_are_ids(struct door_call *c)
     struct mk_id id;
 
     for (size_t i = 0; i < json_array_size(given); i++) {
-        if (!door_artifact_parse(c, &id, "attachments", json_array_get(given, i)) ||
-            !door_private_check_attachment(c, &id))
+        if (!door_artifact_parse(c, &id, "attachments", json_array_get(given, i)))
+            return false;
+        if (door_is_staged(c, &id))
+            continue;
+        if (door_private_is_wanted(c))
+            door_staged_find_encrypted(c, &id);
+        if (!door_private_check_attachment(c, &id))
             return false;
     }
     return true;
@@ -256,15 +270,24 @@ static void artifact_open(struct door_call *c, enum stage stage, uint32_t tag)
                       tag, .u.begin = {s->transfer->copy.artifact, s->transfer->bytes, name}});
 }
 
+static bool artifact_begin_act(struct door_call *c, const struct mk_id *id)
+{
+    return door_act_begin(
+        c, json_pack("{s:o,s:O}", "artifact", artifact_shown(id), "name", artifact_state(c)->name),
+        NULL);
+}
+
 static void artifact_begin(struct door_call *c, struct door_surface *s)
 {
     struct door_transfer *t = artifact_state(c)->transfer;
-    const bool is_private = door_private_is_wanted(c);
+    const bool is_private = door_private_is_wanted(c), was_staged = c->tool == &door_upload_staged;
+    const struct mk_id staged = web_get_id(c->arguments, "staged");
     struct mk_str name = {0};
 
     if (t == NULL) {
         t = artifact_state(c)->transfer = door_transfer_new(c, s->component);
-        if (!door_outbox_read(c, &t->data, &name, web_get_str(c->arguments, "path")))
+        if (was_staged ? !door_staged_load(c, &t->data, &name, &staged)
+                       : !door_outbox_read(c, &t->data, &name, web_get_str(c->arguments, "path")))
             return;
         name = artifact_fit_name(name);
         artifact_state(c)->name = json_stringn(name.p, name.n);
@@ -276,10 +299,7 @@ static void artifact_begin(struct door_call *c, struct door_surface *s)
         t->copy = (struct workspace_copy){mk_hash(mk_buf_bytes(&t->data)), c->door->key.peer};
     }
     if (door_need_time_part(c, s, DOOR_HEAD) &&
-        door_act_begin(c,
-                       json_pack("{s:o,s:O}", "artifact", artifact_shown(&t->copy.artifact), "name",
-                                 artifact_state(c)->name),
-                       NULL) &&
+        (was_staged || artifact_begin_act(c, &t->copy.artifact)) &&
         (!is_private || door_private_save_upload(c, &artifact_state(c)->upload)))
         artifact_open(c, STAGE_DECLARED, workspace_command_Declare);
 }
@@ -357,7 +377,7 @@ bool door_workspace_lacks_command(const struct door_call *c)
     return c->status == MK_EREFUSED && mk_fault_is(&c->fault, MK_RULE_COMMAND);
 }
 
-static void artifact_attach(struct door_call *c)
+static void artifact_send_file(struct door_call *c)
 {
     const enum stage stage = artifact_state(c)->stage;
     struct door_surface *s = artifact_target(c->door);
@@ -390,6 +410,36 @@ static void artifact_attach(struct door_call *c)
                           (struct workspace_command){workspace_command_Finish,
                                                      .u.finish = {t->copy.artifact}});
     }
+}
+
+static void artifact_stage(struct door_call *c)
+{
+    MK_AUTO_BUF(content);
+    struct mk_str name;
+    struct mk_id id;
+
+    if (c->resumed) /* nothing has left the directory */
+        door_act_found_unapplied(c);
+    if (!door_outbox_read(c, &content, &name, web_get_str(c->arguments, "path")))
+        return;
+    name = artifact_fit_name(name);
+    id = mk_hash(mk_buf_bytes(&content));
+    json_decref(artifact_state(c)->name);
+    artifact_state(c)->name = json_stringn(name.p, name.n);
+    if (!artifact_begin_act(c, &id) || !door_staged_store(c, &id, name, mk_buf_bytes(&content)))
+        return;
+    c->answered_locally = true;
+    c->result = json_pack("{s:o,s:I,s:i,s:s}", "artifact", artifact_shown(&id), "bytes",
+                          (json_int_t)content.n, "hours_left", DOOR_STAGED_HOURS, "note",
+                          "It is sent once you pass this id in `attachments`.");
+}
+
+static void artifact_attach(struct door_call *c)
+{
+    if (!door_private_is_chosen(c))
+        artifact_stage(c);
+    else if (door_private_check_choice(c))
+        artifact_send_file(c);
 }
 
 /* --- fetch ------------------------------------------------------------------------------------ */
@@ -583,4 +633,5 @@ static void artifact_fetch(struct door_call *c)
 }
 
 const struct door_tool door_attach = {"attach", artifact_attach, artifact_target};
+const struct door_tool door_upload_staged = {"upload", artifact_send_file};
 const struct door_tool door_fetch = {"fetch", artifact_fetch, artifact_target};

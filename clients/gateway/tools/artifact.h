@@ -21,6 +21,9 @@
 
 #define DOOR_INBOX_DIGITS 20 /* of the hash, which begin the name of a fetched file */
 
+/** `attach` of {staged, private, once}. It is no action, since staging the file was one. */
+extern const struct door_tool door_upload_staged;
+
 /** `argument` is the name of the text, for the error. */
 [[nodiscard]] bool door_artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
                                        const json_t *text);
@@ -38,7 +41,8 @@ int door_artifact_find(struct door_call *c, struct door_artifact *io);
 bool door_workspace_lacks_command(const struct door_call *c);
 
 /** Removes the name of an erased artifact from the journal and the approvals. With `is_gone` it
- * also deletes the fetched file, unless that was edited, and the key of a private one. MK_EIO. */
+ * also deletes the fetched file, unless that was edited, a staged copy, and the key of a private
+ * one. MK_EIO. */
 int door_artifact_forget(struct door *d, const struct mk_id *artifact, bool is_gone,
                          struct mk_fault *reterr);
 

@@ -3,6 +3,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/tools/artifact.h"
 #include "gateway/tools/private.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/tasks/redact.h"
 
 #include <mosaik/files.h>
@@ -60,6 +61,8 @@ int door_artifact_forget(struct door *d, const struct mk_id *artifact, bool is_g
         rv = forget_fetched(d, artifact, &a, reterr);
     if (rv == 0 && is_gone)
         rv = forget_delete(d, door_private_key_path(d, artifact, &a), reterr);
+    if (rv == 0 && is_gone)
+        rv = forget_delete(d, door_staged_path(d, artifact, &a), reterr);
     mk_arena_done(&a);
     return rv;
 }

@@ -170,6 +170,7 @@ static void mail_warn_of_unknown_worker(struct door_call *c)
 void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index)
 {
     struct door_surface *mail = door_workspace(c->door, WORKSPACE_MAIL);
+    const json_t *plan = json_object_get(c->record, "letter");
     uint64_t at;
 
     if (mail == NULL) {
@@ -178,9 +179,9 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
         if (door_need_part(c, mail, DOOR_HEAD))
             mail_send(c, mail, acts, index);
     } else if (door_workspace_shows(c, mail, &at)) {
-        c->result = json_pack("{s:o*,s:o*,s:O*}", "ref", door_ref_at(acts, index), "mail",
-                              door_ref_at(mail, at), "private",
-                              json_object_get(json_object_get(c->record, "letter"), "private"));
+        c->result = json_pack("{s:o*,s:o*,s:O*,s:O*}", "ref", door_ref_at(acts, index), "mail",
+                              door_ref_at(mail, at), "private", json_object_get(plan, "private"),
+                              "attachments", json_object_get(plan, "attachments"));
         mail_warn_of_unknown_worker(c);
     } else if (c->status == MK_EREFUSED &&
                web_has(json_object_get(c->result, "error"), "untrusted")) {

@@ -7,16 +7,23 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/pins.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
 #include <mosaik/values.h>
 
 #include <string.h>
+#include <strings.h>
 
 static bool private_is_explicit(const struct door_call *c)
 {
     return json_is_true(json_object_get(c->arguments, "private"));
+}
+
+static bool private_is_declined(const struct door_call *c)
+{
+    return json_is_true(json_object_get(c->arguments, "public"));
 }
 
 static bool private_message_at(struct workspace_letter *ret, const struct door_surface *s,
@@ -83,15 +90,51 @@ static bool private_is_cited(struct door_call *c, struct mk_str text)
     return private_message_at(&cited, s, ref.index, &c->arena);
 }
 
+static bool private_cites_task(const struct door_call *c, struct mk_str text)
+{
+    const struct door_surface *traces = door_board_traces(c->door);
+    struct door_ref ref;
+
+    if (traces == NULL)
+        return false;
+    return door_ref_parse(&ref, text)
+               ? door_surface_named(&c->door->catalog, ref.surface) == traces
+               : board_name_parse(&(struct mk_id){{0}}, &(unsigned){0}, text);
+}
+
+static bool private_is_addressed(const struct door_call *c)
+{
+    return mk_str_trim(web_get_str(c->arguments, "to")).n > 0 &&
+           strcasecmp(web_get_text(c->arguments, "to"), "all") != 0;
+}
+
+/* `private: false` decides nothing, since some clients fill in every argument. */
 bool door_private_is_wanted(struct door_call *c)
 {
     const json_t *refs = json_object_get(c->arguments, "cites");
+    bool is_about_task = false;
 
-    for (size_t i = 0; c->tool == &door_say && i < json_array_size(refs); i++) {
+    if (c->tool != &door_say || private_is_explicit(c))
+        return private_is_explicit(c);
+    for (size_t i = 0; i < json_array_size(refs); i++) {
         if (private_is_cited(c, web_str(json_array_get(refs, i))))
             return true;
+        is_about_task |= private_cites_task(c, web_str(json_array_get(refs, i)));
     }
-    return private_is_explicit(c);
+    return private_is_addressed(c) && !is_about_task && !private_is_declined(c);
+}
+
+bool door_private_check_choice(struct door_call *c)
+{
+    return !private_is_declined(c) || !door_private_is_wanted(c) ||
+           door_fail(c, "argument", "public: leave it out %s",
+                     private_is_explicit(c) ? "when you pass `private`"
+                                            : "of a message that cites a private one");
+}
+
+bool door_private_is_chosen(const struct door_call *c)
+{
+    return private_is_explicit(c) || private_is_declined(c);
 }
 
 bool door_private_check_recipient(struct door_call *c, const struct door_surface *mail,
@@ -104,10 +147,11 @@ bool door_private_check_recipient(struct door_call *c, const struct door_surface
 
     if (mail == NULL)
         return door_fail(c, "argument",
-                         "private: it needs a workspace, and `mail` in mandate.toml");
+                         "to: a private message needs a workspace, and `mail` in mandate.toml; "
+                         "pass `public` if others may read this one");
     if (!to->some)
         return door_fail(c, "argument", "to: a %s needs one member's name or public key",
-                         private_is_explicit(c)
+                         private_is_explicit(c) || private_is_addressed(c)
                              ? "private message"
                              : "message that cites a private one is private too, and");
     if (mk_peer_unhex(&key, name) == 0)
@@ -267,10 +311,10 @@ bool door_private_check_attachment(struct door_call *c, const struct mk_id *arti
                door_fail(c, "argument",
                          "attachments: %.8s… is private, so only a private message can carry it",
                          MK_HEX(artifact));
-    return !private_is_explicit(c) ||
+    return !door_private_is_wanted(c) ||
            door_fail(c, "argument",
-                     "attachments: you did not attach %.8s… with `private`; without it, every "
-                     "member can fetch a file",
+                     "attachments: this message is private, but %.8s… is not your own private "
+                     "file; attach the file again, or pass `public` if all may read both",
                      MK_HEX(artifact));
 }
 

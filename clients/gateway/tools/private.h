@@ -8,9 +8,13 @@
 #include "gateway/data/envelope.h"
 #include "gateway/tools/workspace.h"
 
-/** Does the call have `private`, or is it a `say` that cites a private message? The
- * cited items must be here (door_cites()). */
+/** Does the call have `private`? A `say` is also private if it cites a private message, or if it is
+ * to one member, has no `public` and cites no task. The cited items must be here (door_cites()). */
 bool door_private_is_wanted(struct door_call *c);
+/** Refuses `public` where that is so. */
+[[nodiscard]] bool door_private_check_choice(struct door_call *c);
+/** Does the call have `private` or `public`? */
+bool door_private_is_chosen(const struct door_call *c);
 /** Is there mail, and does the argument `to` name a member whose key has not changed? */
 [[nodiscard]] bool door_private_check_recipient(struct door_call *c,
                                                 const struct door_surface *mail,
@@ -44,7 +48,7 @@ void door_private_end_upload(struct door_call *c, const struct door_private_uplo
                                              struct mk_bytes item);
 /** Deletes those of them that `erased` has, as {author: {hash of the act: true}} in hex. */
 int door_private_forget_messages(struct door *d, const json_t *erased, struct mk_fault *reterr);
-/** Refuses a private file in a public place, and a public file in a message with `private`. */
+/** Refuses a private file in a public place, and a public file in a private message. */
 [[nodiscard]] bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */
 [[nodiscard]] bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io,

@@ -5,8 +5,10 @@
  * answers. It is still sent for a copy that is not there, which a host may be about to adopt. */
 #include "gateway/calls/lookups.h"
 #include "gateway/tools/artifact.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
 
+#include <mosaik/files.h>
 #include <mosaik/refusal.h>
 
 enum removal_stage { REMOVAL_NEW, REMOVAL_DROPS, REMOVAL_ERASES };
@@ -16,6 +18,7 @@ struct removal_state {
     struct mk_id artifact;
     bool had_own;  /* the copy of the agent's own key was there before the Drop */
     size_t before; /* otherwise, how many copies there were */
+    bool was_staged;
     bool hosts_are_old;
 };
 DOOR_CALL_STATE(removal_state, NULL)
@@ -121,7 +124,8 @@ static bool removal_was_refused(const struct door_call *c, const char *rule)
 
 static void removal_end_drop(struct door_call *c, struct removal r)
 {
-    if (r.removed || json_is_true(json_object_get(c->arguments, "missing_ok"))) {
+    if (r.removed || removal_state(c)->was_staged ||
+        json_is_true(json_object_get(c->arguments, "missing_ok"))) {
         c->result = json_pack("{s:s*}", "note",
                               r.others_remain ? "Another member has attached the same file, so it "
                                                 "can still be fetched. " REMOVAL_ADVICE
@@ -150,6 +154,10 @@ static void removal_detach(struct door_call *c)
         door_fail(c, "mandate", "mandate: it needs `attach` in mandate.toml, and a workspace");
     } else if (door_artifact_parse(c, &s->artifact, "artifact",
                                    json_object_get(c->arguments, "artifact"))) {
+        if (door_is_staged(c, &s->artifact)) {
+            mk_files_remove(c->door->loop, door_staged_path(c->door, &s->artifact, &c->arena), 0);
+            s->was_staged = true;
+        }
         removal_begin_drop(c);
     }
 }

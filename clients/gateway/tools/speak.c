@@ -256,19 +256,20 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
 
     if (c->record != NULL)
         return true;
+    if (!door_private_check_choice(c) || (is_private && !door_private_check_recipient(c, mail, to)))
+        return false;
+    if (mail == NULL && json_array_size(json_object_get(c->arguments, "attachments")) > 0)
+        return door_fail(c, "argument",
+                         "attachments: they need a workspace, and `mail` in mandate.toml");
     if (!door_attachments(c, &attachments) ||
         (mail != NULL && !door_need_time_part(c, mail, DOOR_HEAD)))
         return false;
-    if (is_private && !door_private_check_recipient(c, mail, to))
-        return false;
-    if (mail == NULL && attachments.n > 0)
-        return door_fail(c, "argument",
-                         "attachments: they need a workspace, and `mail` in mandate.toml");
     if (mail != NULL)
         note = json_pack(
-            "{s:{s:I,s:I,s:s*,s:o*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail), "after",
-            (json_int_t)mk_archive_status(mail->archive)->newest->head.index, "to",
-            to->some ? MK_HEX(&to->v) : NULL, "private", is_private ? json_true() : NULL);
+            "{s:{s:I,s:I,s:s*,s:o*,s:o*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
+            "after", (json_int_t)mk_archive_status(mail->archive)->newest->head.index, "to",
+            to->some ? MK_HEX(&to->v) : NULL, "private", is_private ? json_true() : NULL,
+            "attachments", is_private ? door_attachments_shown(attachments) : NULL);
     else if (is_own && act->to.some)
         note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
     json_decref(speak_state(c)->note);

@@ -5,6 +5,7 @@
  *   mail.c      its letters, which `say` posts
  *   wait.c      all that concerns the agent, from where its HOME stopped
  *   artifact.c  attach and fetch, on transfer.c; outbox.c says which files may leave
+ *   staged.c    the files that are attached, but not sent yet
  *
  * As everywhere in the door, false and NULL mean that the call has failed or must wait. */
 #ifndef DOOR_WORKSPACE_H
@@ -89,7 +90,8 @@ void door_mail_mark_thread(struct voice_act *io, const struct mk_peer *author, s
 struct mk_str door_mail_sender(const struct workspace_letter *letter);
 bool door_mail_is_owners(const struct mk_peer *author, const struct voice_act *act);
 /** The step of `say` once its act is item `index` of `acts`. It posts the letter that the record
- * describes: {sent_ms, after: the newest index of `mail` before it, to?, private?}. */
+ * describes: {sent_ms, after: the newest index of `mail` before it, to?, private?, attachments?}.
+ */
 void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index);
 /** The `word` of a record: the hash of an item of the agent's stream without its `seq` (speak.c).
  */
@@ -124,7 +126,8 @@ enum door_old_mail door_old_mail(struct door_call *c, const struct door_surface 
 bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
                         struct workspace_artifact *ret);
 /** The ids of the argument `attachments`, lent for the step. Where the coalition has a workspace,
- * each must be whole in it. */
+ * each must be whole in it. A staged one is uploaded first, and if that encrypts it, its id
+ * changes. */
 bool door_attachments(struct door_call *c, struct mk_ids *ret);
 /** The checks of those that need no host. */
 bool door_attachments_are_ids(struct door_call *c);

@@ -24,7 +24,7 @@ def act(gateway, tool, **arguments):
 def attach(team, gateway, content, **options):
     (team.folder / 'ann/outbox').mkdir(exist_ok=True)
     (team.folder / 'ann/outbox/data.bin').write_bytes(content)
-    return act(gateway, 'attach', path='data.bin', **options)['artifact']
+    return act(gateway, 'attach', path='data.bin', **(options or {'public': True}))['artifact']
 
 
 def fetch(gateway, artifact):
@@ -141,11 +141,11 @@ def old_mail(team):
             pass
     with team.door('ann') as ann:
         secret = attach(team, ann, b'the offer', private=True)
-        act(ann, 'say', text='first', to='bob')
+        act(ann, 'say', text='first', to='bob', public=True)
         act(ann, 'say', text='second', to='bob', private=True, attachments=[secret])
         team.hosts['cem-host'].kill()
         for i in range(1150):
-            act(ann, 'say', text='😀' * 4000, to='ann' if i != 1149 else 'bob')
+            act(ann, 'say', text='😀' * 4000, to='ann' if i != 1149 else 'bob', public=True)
     team.hosts['cem-host'].start()
     news = []
     with team.door('bob') as bob:
@@ -179,7 +179,7 @@ def forked(team):
         with team.door('ann') as ann:
             assert fetch(ann, artifact) == b'kept'
             for _ in range(70):
-                act(ann, 'say', text='🙂' * 4000, to='ann')
+                act(ann, 'say', text='🙂' * 4000, to='ann', public=True)
         until(lambda: list(team.folder.glob('again/archive/mail/*.jsonl')), "the fork's own archive")
     assert mail('again')[len(old)]['text'][0] == '🙂'
 

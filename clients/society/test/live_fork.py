@@ -62,7 +62,7 @@ def running(team):
         team.done = alice.tool('post_task', text='Write the parser')['task']
         team.open = alice.tool('post_task', text='Still open')['task']
         alice.tool('write', surface='memory:notes', key='style', value='use tabs')
-        alice.tool('say', to='bob', text='an old message')
+        alice.tool('say', to='bob', text='an old message', public=True)
         bob.tool('take_task', task=team.done)
         bob.tool('update_task', task=team.done, note='a progress note')
         team.artifact = bob.tool('attach', path='parser.tar')['artifact']

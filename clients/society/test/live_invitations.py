@@ -139,7 +139,7 @@ def key_change(team):
     """a member keeps its name, tasks, messages and agents after replacing a key, and after losing one"""
     with team.door('bob') as bob, team.door('alice') as alice:
         task = bob.tool('post_task', once='1', text='Posted with the first key')['task']
-        alice.tool('say', once='unread', to='bob', text='For the first key')
+        alice.tool('say', once='unread', to='bob', text='For the first key', public=True)
     team.does('agent', 'join', 'bob', '--name', 'bob', '--new-key', *WAIT, status=1)
     team.does('society', 'invite', 'guest8', '--name', 'bob', '--new-key', '-o', 'stolen', *WAIT, status=1)
     team.does('agent', 'join', 'bob', '--name', 'bob', '--new-key', '-o', 'bob2', *WAIT)

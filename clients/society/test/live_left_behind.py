@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A removal lists what the member leaves behind, and can remove its agents, hold its tasks back and free its notes.
+"""A removal lists what the member leaves behind, holds its tasks back, and can remove its agents and free its notes.
 
   live_left_behind.py PROGRAM
 """
@@ -31,7 +31,7 @@ def archived(team, folder='team'):
 
 
 def afterwards(team):
-    """a script only gets the list; afterwards the options hold the tasks back and archive the old notes"""
+    """a script gets the list, and the tasks are held back; afterwards an option archives the old notes"""
     team.does('agent', 'join', 'team', '--name', 'ann', *WAIT)
     team.join('bob')
     team.join('eve')
@@ -44,10 +44,8 @@ def afterwards(team):
             act(door, 'write', key='plan', value=value)
         ran = run('society', 'remove', 'team', 'eve', cwd=team.folder)
         assert ran.out.startswith('Removed eve') and ran.out.count('\n') == 2 and '\x1b' not in ran.err, ran
-        assert all(x in ran.err for x in ('end with eve: eve-2', urgent, other, '--hold-tasks', '--free-space')), ran
-        assert ordinary not in ran.err and not held_back(bob)
-
-        team.does('society', 'remove', 'team', 'eve', '--hold-tasks', '--free-space')
+        assert all(x in ran.err for x in ('end with eve: eve-2', urgent, other, 'held back', '--free-space')), ran
+        assert ordinary not in ran.err
         until(lambda: held_back(bob) == {urgent, other}, 'both tasks to be held back')
         assert act(bob, 'take_task')['task'] == ordinary
         assert '2 held back' in bob.fails('not_found', 'take_task', once='none')['what']
@@ -59,6 +57,7 @@ def afterwards(team):
         assert held_back(bob) == {urgent} and act(bob, 'take_task')['task'] == other
         assert act(bob, 'take_task', task=urgent)['task'] == urgent
 
+        team.does('society', 'remove', 'team', 'eve', '--free-space')
         until(lambda: versions(bob) == ['second', 'by bob'], 'the archiving')
         assert archived(team) == ['first']
         act(bob, 'write', key='plan', value='again')
@@ -67,7 +66,7 @@ def afterwards(team):
 
 
 def on_a_terminal(team):
-    """a terminal asks; tasks stay held back when their author returns with a new key"""
+    """on a terminal too, tasks are held back, and stay held back when their author returns with a new key"""
     team.join('dan')
     with team.door('dan') as dan:
         task = act(dan, 'post_task', text='By a thief')['task']
@@ -85,6 +84,16 @@ def on_a_terminal(team):
         assert task in held_back(dan)
 
 
+def handed_out(team):
+    """--no-hold-tasks leaves a member's tasks to the others"""
+    team.join('fay')
+    with team.door('fay') as fay, team.door('bob') as bob:
+        task = act(fay, 'post_task', text='Still wanted', tags=['wanted'])['task']
+        team.does('society', 'remove', 'team', 'fay', '--no-hold-tasks')
+        until(lambda: bob.tool('tasks', task=task).get('by_state') == 'removed', 'the removal')
+        assert act(bob, 'take_task', tags=['wanted'])['task'] == task
+
+
 def by_vote(team):
     """with three hosts an option needs two votes, which may come after the decision"""
     for name in 'carol', 'dave':
@@ -97,7 +106,7 @@ def by_vote(team):
         for value in 'built', 'rebuilt':
             act(builder, 'write', key='build', value=value)
     vote = 'carol', '--host', '--remove', *WAIT
-    options = '--with-agents', '--hold-tasks', '--free-space'
+    options = '--with-agents', '--free-space'
     said = team.does('society', 'admin', 'team', *vote, *options)
     assert 'invitees of carol: builder' in said and task in said and 'has 1 of the 2 votes' in said, said
     answer = team.ask('society', 'admin', 'dave-host', *vote, '--keep-agents')
@@ -110,4 +119,4 @@ def by_vote(team):
     assert sum('built' in archived(team, host) for host in ('team', 'carol-host', 'dave-host')) >= 2
 
 
-play_in_team(afterwards, on_a_terminal, by_vote)
+play_in_team(afterwards, on_a_terminal, handed_out, by_vote)

@@ -39,7 +39,7 @@ def copies(team):
     with team.door('ann') as gateway:
         for i in range(12):  # more than a member fetches at once
             (team.folder / 'ann/outbox/data.bin').write_bytes(os.urandom(1000 + 50_000 * i))
-            gateway.tool('attach', once=f'file-{i}', path='data.bin')
+            gateway.tool('attach', once=f'file-{i}', path='data.bin', public=True)
     team.names = set(files(team, 'team/state'))
     assert len(team.names) == 12
     HOSTS['carol'] = team.host('carol')

@@ -70,7 +70,7 @@ def three_hosts(team):
         (team.folder / name / 'outbox/report').write_text(name)
         with team.door(name) as gateway:
             team.tasks.append(act(gateway, 'post_task', text=name)['task'])
-            until(lambda: 'error' not in gateway.value('attach', path='report'), 'the attachment')
+            until(lambda: 'error' not in gateway.value('attach', path='report', public=True), 'the attachment')
         team.does('agent', 'stop', name)
     members = team.ask('society', 'members', 'team')['members']
     team.peers = {m['name']: m['peer'] for m in members}

@@ -136,7 +136,7 @@ def nginx(w):
     large = w.dir / 'bob.team/outbox/large'
     large.parent.mkdir(exist_ok=True)
     large.write_bytes(os.urandom(3 << 20))
-    w.do('bob.team', 'attach', '--path', large)
+    w.do('bob.team', 'attach', '--path', large, '--public')
 
 
 def diagnosis(w):

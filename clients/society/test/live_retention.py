@@ -47,7 +47,7 @@ def act(door, tool, **arguments):
 def attach(team, door, name, content):
     (team.folder / 'ann/outbox').mkdir(exist_ok=True)
     (team.folder / 'ann/outbox' / name).write_bytes(content)
-    return act(door, 'attach', path=name)['artifact']
+    return act(door, 'attach', path=name, public=True)['artifact']
 
 
 def fetch(door, artifact):
@@ -92,7 +92,7 @@ def time_passes(team):
         ready = act(ann, 'post_task', text='Some day', attachments=ids[:1])['task']
         done = work(ann, act(ann, 'post_task', text='Choose')['task'], result='SQLite', attachments=ids[1:2])
         waiting = work(ann, act(ann, 'post_task', text='Migrate', review=True)['task'], result='untested')
-        act(ann, 'say', text='unread', to='bob')
+        act(ann, 'say', text='unread', to='bob', public=True)
     team.restart_on_day(40)
     with team.door('bob') as bob:
         until(lambda: 'error' not in bob.value('tasks'), 'new tickets')
@@ -122,7 +122,7 @@ def mail_moves(team):
     """mail is archived long before its stream drops any; the restarted host has not repeated its warning"""
     with team.door('bob') as bob:
         for _ in range(70):
-            act(bob, 'say', text='😀' * 4000, to='ann')
+            act(bob, 'say', text='😀' * 4000, to='ann', public=True)
     mail = until(lambda: team.archived('--mail'), 'the archived mail')
     assert [m['index'] for m in mail] == list(range(1, len(mail) + 1)) and mail[-1]['text'] == '😀' * 4000
     assert 'Message by ann:\nunread' in team.does('society', 'archive', 'team', '--mail')

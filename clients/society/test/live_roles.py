@@ -47,7 +47,7 @@ def reader(team):
     with team.door('ann') as ann, team.door('guest') as guest:
         team.task = ann.tool('post_task', text='Write the parser', review=True)['task']
         ann.tool('write', surface='memory:notes', key='style', value='use tabs')
-        artifact = ann.tool('attach', path='report')['artifact']
+        artifact = ann.tool('attach', path='report', public=True)['artifact']
         ann.tool('say', to='guest', text='welcome')
         assert 'Write the parser' in json.dumps(guest.tool('tasks', query='parser'))
         assert 'use tabs' in json.dumps(guest.tool('read', surface='memory:notes'))
@@ -60,7 +60,7 @@ def reader(team):
         refused(guest, 'write', surface='memory:notes', key='style', value='use spaces')
         refused(guest, 'say', to='ann', text='hello')
         refused(guest, 'hold', names=['README.md'])
-        refused(guest, 'attach', path='report')
+        refused(guest, 'attach', path='report', public=True)
         guest.tool('tasks')
     assert is_reader(team, 'guest') and 'write' not in team.does('tickets', 'show', 'guest/tickets/memory.ticket')
     assert '(reader)' in team.does('society', 'members', 'guest')

@@ -163,7 +163,7 @@ def story(owners):
     alice.do('review_task', task=parser, verdict='accept')
 
     carol.leave()
-    bob.do('say', to='carol', text='The tests are yours', attachments=[artifact])
+    bob.do('say', to='carol', text='The tests are yours', attachments=[artifact], public=True)
     bob.leave()
     letter = carol.hears('mail', **{'from': 'bob'})
     assert 'The tests are yours' in json.dumps(letter['untrusted']) and letter['attachments'] == [artifact]

@@ -260,7 +260,7 @@ static bool gets_it_first(const char *label)
         board(), twins_surfaces(bed.t), &worker(0)->peer,
         (struct board_opt_label){true, mk_str_of(label)}, &(struct board_match){0});
 
-    return mk_id_eq(&first->id, &task);
+    return first != NULL && mk_id_eq(&first->id, &task);
 }
 
 static void take_as(const char *label)
@@ -305,6 +305,28 @@ static void test_a_task_waits_for_its_worker_until_that_gives_it_up(void **state
     }
 }
 
+static void test_a_kept_task_goes_to_no_other_worker_for_a_day(void **state)
+{
+    const struct board_match match = {.tags = {&MK_STR("own"), 1}};
+    const struct board_opt_label api = {true, MK_STR("api")};
+    uint64_t until_ms;
+
+    (void)state;
+    assert_true(update(&bed.t->stranger, .set = BOARD_SET_TAGS, .fields.tags = match.tags));
+    take_as("web");
+    assert_true(update(worker(0), .worker = MK_STR("web"), .set = BOARD_KEEP, FOR_WORKER("web")));
+    until_ms = board_kept_until(board_card_of(board(), &task)->tags);
+    while (board_offers_best(board(), twins_surfaces(bed.t), &worker(0)->peer, api, &match) ==
+           NULL) {
+        assert_true(bed.t->now_ms < until_ms + 2 * HOUR_MS);
+        assert_true(update(worker(1), .note = TEXT("x")));
+        twins_advance(bed.t, BOARD_STEP_MS);
+        twins_advance(bed.t, HOUR_MS);
+    }
+    assert_true(bed.t->now_ms >= until_ms);
+    assert_true(bed_close(&bed));
+}
+
 static void test_naming_a_worker_needs_the_right_to_assign(void **state)
 {
     const struct mk_opt_peer to = {true, worker(0)->peer};
@@ -332,6 +354,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_rule_agrees_with_the_model),
         cmocka_unit_test(test_a_task_waits_for_its_worker_until_that_gives_it_up),
+        cmocka_unit_test_setup(test_a_kept_task_goes_to_no_other_worker_for_a_day, setup_begun),
         cmocka_unit_test_setup(test_naming_a_worker_needs_the_right_to_assign, setup_begun),
         cmocka_unit_test(test_a_worker_gains_no_other_right),
         cmocka_unit_test(test_a_result_ends_the_question),

@@ -20,7 +20,7 @@
 struct remove_vote {
     const char *reason; /* may be NULL */
     uint32_t timeout_ms;
-    bool with_agents, keep_agents, hold_tasks, free_space;
+    bool with_agents, keep_agents, no_hold_tasks, free_space;
 };
 
 struct removing {
@@ -163,7 +163,7 @@ static int remove_propose(struct removing *r)
 static bool remove_has_vote_options(const struct remove_vote *v)
 {
     return v->reason != NULL || timeout_was_given() || v->with_agents || v->keep_agents ||
-           v->hold_tasks || v->free_space;
+           v->no_hold_tasks || v->free_space;
 }
 
 /* A key has always named a member of the committees, also in a society. */
@@ -191,7 +191,7 @@ static int remove_vote(struct removing *r)
                             : NULL,
         v->with_agents ? "--with-agents" : NULL,
         v->keep_agents ? "--keep-agents" : NULL,
-        v->hold_tasks ? "--hold-tasks" : NULL,
+        v->no_hold_tasks ? "--no-hold-tasks" : NULL,
         v->free_space ? "--free-space" : NULL,
         r->yes ? "--yes" : NULL,
         "--",
@@ -223,10 +223,10 @@ int cmd_host_remove(int argc, char **argv)
         {"keep-agents", 0, NULL,
          "In a society: keep them without asking; a script does so by default",
          .given = &r.vote.keep_agents, .yields = true},
-        {"hold-tasks", 0, NULL,
-         "In a society: hold back the removed members' tasks until an admin's or editor's agent "
-         "edits them",
-         .given = &r.vote.hold_tasks, .yields = true},
+        {"no-hold-tasks", 0, NULL,
+         "In a society: go on handing out the removed members' tasks, which are otherwise held "
+         "back",
+         .given = &r.vote.no_hold_tasks, .yields = true},
         {"free-space", 0, NULL,
          "In a society: move the removed members' replaced and deleted notes to the hosts' "
          "archives",

@@ -11,6 +11,7 @@
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/private.h"
 #include "gateway/tools/tasks/owner_answers.h"
 #include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
@@ -319,8 +320,8 @@ static bool intake_check_arguments(struct door_call *c, const struct intake_copy
     if (json_is_true(json_object_get(c->arguments, "private")) && !web_has(c->arguments, "to"))
         return door_fail(c, "argument",
                          "to: a private message needs one member's name or public key");
-    return door_tasks_tags(c, &tags) && intake_check_cites(c) && door_attachments_are_ids(c) &&
-           (c->tool != &door_update_task || intake_check_update(c));
+    return door_tasks_tags(c, &tags) && intake_check_cites(c) && door_private_check_choice(c) &&
+           door_attachments_are_ids(c) && (c->tool != &door_update_task || intake_check_update(c));
 }
 
 static bool intake_check_room(struct door_call *c)

@@ -365,6 +365,14 @@ static json_t *tasks_context(struct door_board *v, const struct board_card *card
 {
     const struct mk_str title = parent_title != NULL ? *parent_title : tasks_parent_title(v, card);
     json_t *withheld = web_has(v->call->arguments, "task") ? door_withheld_reason(v, card) : NULL;
+    const char *warning = NULL;
+
+    if (withheld != NULL)
+        warning = "This task is withheld, so it may not be wanted now. Give it back unless you "
+                  "were asked to do it.";
+    else if (web_has(v->call->arguments, "task") && door_task_awaits_other_worker(v, card->tags))
+        warning = "This task waits for the worker in `assignee_label`, which may have unfinished "
+                  "work on it. Give it back unless you were asked to take it over.";
 
     return json_pack(
         "{s:o*,s:o*,s:o*,s:s*}", "tags",
@@ -372,11 +380,7 @@ static json_t *tasks_context(struct door_board *v, const struct board_card *card
         "parent_title",
         title.n > 0 ? json_pack("{s:o}", "untrusted", door_task_words(v, mk_str_bytes(title)))
                     : NULL,
-        "withheld", withheld, "warning",
-        withheld != NULL
-            ? "This task is withheld, so it may not be wanted now. Give it back unless "
-              "you were asked to do it."
-            : NULL);
+        "withheld", withheld, "warning", warning);
 }
 
 void door_take_succeed(struct door_board *v, const struct board_card *card,

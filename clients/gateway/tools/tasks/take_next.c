@@ -14,6 +14,7 @@
 #include "gateway/tools/workspace.h"
 
 #include "board/archive.h"
+#include "board/aside.h"
 
 #include <mosaik/refusal.h>
 
@@ -300,11 +301,15 @@ static bool next_settle(const struct door_board *v, const struct board_match *ma
 static void next_ask(const struct door_board *v, const struct board_match *match)
 {
     struct door_call *c = v->call;
+    const struct board_wanted wanted = {c->door->key.peer, *match};
 
     next_state(c)->query = NEXT_READY;
     next_state(c)->traces = door_tasks_head(v)->index;
     door_query(c, v->traces->component, &board_query_type,
-               &(struct board_query){board_query_Ready, .u.ready = {c->door->key.peer, *match}});
+               door_board_last_revision(c->door) >= BOARD_EXCLUSIVE_REVISION
+                   ? &(struct board_query){board_query_ReadyFor,
+                                           .u.ready_for = {wanted, door_task_label(v)}}
+                   : &(struct board_query){board_query_Ready, .u.ready = wanted});
 }
 
 /* If the query has failed, the command says why. */

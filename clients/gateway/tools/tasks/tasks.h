@@ -90,7 +90,7 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
  * waiting for them after a while. */
 bool door_board_is_current(const struct door_board *v);
 
-/** Sets v->held_back: the tasks of members that were removed with --hold-tasks, unless an admin's
+/** Sets v->held_back: the tasks of removed members that are held back, unless an admin's
  * or editor's agent has edited them since. Opening a view calls it. */
 bool door_board_find_held_back(struct door_board *v);
 bool door_task_is_held_back(const struct door_board *v, const struct board_card *card);
