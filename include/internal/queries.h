@@ -21,6 +21,11 @@ struct mk_query_hooks {
     /** Appends the last failures of rules, oldest first, as a JSON array of {entry, time_ms,
      * reason}. They may quote private data. May be NULL. */
     void (*failures)(const struct mk_machine *m, struct mk_buf *json);
+    /** Is this value of the map of the clause InMap that of a key that may only join? May be NULL.
+     */
+    bool (*may_only_join)(const struct mk_surface_spec *map, struct mk_bytes value);
+    /** May such a key send this command or query? Needed with may_only_join. */
+    bool (*is_joining)(const struct mk_machine *m, bool is_query, struct mk_bytes call);
 };
 
 /** A driver's query (copied) to its own member, whose machine has these hooks. It waits for its

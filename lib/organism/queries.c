@@ -1,6 +1,7 @@
 /* queries.c - see queries.h. */
 #include "organism/queries.h"
 #include "organism/guard.h"
+#include "organism/joining.h"
 
 const struct mk_peer *coa_caller(struct coa_context *c)
 {
@@ -41,6 +42,10 @@ static void queries_set_older_client(struct mk_machine *m, bool older)
     organism_machine_of(m)->older_client = older;
 }
 
-const struct mk_query_hooks organism_query_hooks = {queries_set_sender, queries_deadline_ms,
-                                                    queries_set_risky, queries_set_older_client,
-                                                    organism_diagnostics_put_failures};
+const struct mk_query_hooks organism_query_hooks = {queries_set_sender,
+                                                    queries_deadline_ms,
+                                                    queries_set_risky,
+                                                    queries_set_older_client,
+                                                    organism_diagnostics_put_failures,
+                                                    organism_may_only_join,
+                                                    organism_is_joining};

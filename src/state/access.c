@@ -2,12 +2,14 @@
 #include "state/access.h"
 
 #include "base/protocol.h"
+#include "state/revision.h"
 #include "state/state_int.h"
 
 #include <internal/apply.h>
 #include <internal/cause.h>
 #include <internal/code_hooks.h>
 #include <internal/libc.h>
+#include <internal/queries.h>
 
 #include <string.h>
 
@@ -178,6 +180,26 @@ bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer)
     if (mk_state_admits_by_map(s) && (access_is_enrolled(s, peer) || access_is_owner(s, peer)))
         return false;
     return mk_state_is_listed(s) ? !access_writes(&s->access, peer) : mk_state_admits_by_map(s);
+}
+
+/* Anybody who may invite can name any key, so that must not take a right away from it. */
+bool mk_state_may_only_join(const struct mk_state *s, const struct mk_peer *peer)
+{
+    const struct mk_query_hooks *hooks = mk_state_own_machine(s)->ops->query_hooks;
+    const struct mk_surface *map = mk_state_access_map(s);
+    struct mk_bytes value;
+
+    return map != NULL && hooks != NULL && hooks->may_only_join != NULL &&
+           mk_trie_get(&map->map, MK_ID_BYTES(peer), &value) == 0 &&
+           hooks->may_only_join(map->spec, value) && !access_is_owner(s, peer) &&
+           !(mk_state_is_listed(s) && access_writes(&s->access, peer));
+}
+
+bool mk_state_is_joining(const struct mk_state *s, bool is_query, struct mk_bytes call)
+{
+    const struct mk_machine *m = mk_state_own_machine(s);
+
+    return m->ops->query_hooks->is_joining(m, is_query, call);
 }
 
 int mk_state_omitted_fault(const struct mk_state *s, struct mk_fault *reterr)

@@ -42,7 +42,12 @@ const struct mk_surface *mk_state_access_map(const struct mk_state *s);
 [[nodiscard]] int mk_state_check_access_map(const struct mk_state *s, struct mk_fault *reterr);
 /** Does it have either clause, and is that peer not a writer now? */
 bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer);
-/** What such a peer is told. Returns MK_EREFUSED. */
+/** Is it a writer only through an entry of the map that lets it join, such as an invitation? The
+ * members enforce that when they admit a request. No entry of the log depends on it. */
+bool mk_state_may_only_join(const struct mk_state *s, const struct mk_peer *peer);
+/** May such a key send that command or query? Only ask if there is one. */
+bool mk_state_is_joining(const struct mk_state *s, bool is_query, struct mk_bytes call);
+/** What a peer that is no writer is told. Returns MK_EREFUSED. */
 int mk_state_omitted_fault(const struct mk_state *s, struct mk_fault *reterr);
 /** The same as the refusal of a command. */
 int mk_apply_refuse_omitted(struct mk_apply *a);

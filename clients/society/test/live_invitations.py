@@ -3,6 +3,7 @@
 
   live_invitations.py PROGRAM
 """
+import base64
 import concurrent.futures
 import json
 import os
@@ -39,6 +40,17 @@ def pasted(team):
     for text, status in (line, 1), (line[:100], 2), (line[27:-25], 2):
         assert line[30:60] not in team.does('agent', 'join', text, '--yes', '-o', 'nobody', *WAIT, status=status)
     assert 'COALITION_INVITATION' in team.does('agent', 'join', status=2)
+
+
+def only_joins(team):
+    """the key that an invitation contains neither reads nor writes, and gets no ticket"""
+    armored = team.invite('waiting').read_text().strip().removeprefix('BEGIN-COALITION-INVITATION-').partition('-END')[0]
+    word = (team.folder / 'team/operator.key').read_text().split()[0]
+    (key := team.folder / 'waiting.key').touch(0o600)
+    key.write_text(f'{word} {base64.b64decode(armored[:48])[1:33].hex()}\n')
+    for words in ('get', 'team/memory.organism.toml', '--map', 'notes'), ('put', 'team/memory.organism.toml', '--map', 'notes', 'k', 'v'):
+        assert 'ticket' in team.does(*words, '--key', key, *WAIT, status=1)
+    team.does('tickets', 'request', 'team/coalition.toml', '--aud', 'memory', '--days', 1, '-o', 'waiting.ticket', '--key', key, status=1)
 
 
 def not_attached(team):
@@ -185,4 +197,4 @@ def twenty_jobs(team):
     assert 'withdrawn' in start_job(team, line, 'nobody').stderr
 
 
-play_in_team(pasted, not_attached, own_agents, mismatch, notice, job, three_hosts, key_change, removed, twenty_jobs)
+play_in_team(pasted, only_joins, not_attached, own_agents, mismatch, notice, job, three_hosts, key_change, removed, twenty_jobs)

@@ -83,7 +83,7 @@ bool mk_admission_is_outdated(const struct mk_group *g, const struct mk_verdict 
 bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
                                const struct mk_peer *peer)
 {
-    return mk_admission_is_outdated(g, v, peer) ||
+    return (mk_admission_is_outdated(g, v, peer) && !mk_state_may_only_join(g->st, peer)) ||
            (admission_is_refused_by_state(g, v) && mk_admission_list_is_behind(g));
 }
 
@@ -99,9 +99,14 @@ static enum mk_admission_answer admission_ask_list(struct mk_admitter *x, uint64
 
     (void)io_until_ms;
     (void)stable_id;
-    if (!mk_state_omits_writer(g->st, &b->peer))
+    if (mk_state_omits_writer(g->st, &b->peer))
+        mk_state_omitted_fault(g->st, reterr);
+    else if (mk_state_may_only_join(g->st, &b->peer))
+        mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_ENROLLED,
+                     "this key is not a device of any account, and can only join or recover one; "
+                     "finish that first");
+    else
         return MK_ADMISSION_GRANTED;
-    mk_state_omitted_fault(g->st, reterr);
     return scope == MK_SCOPE_READ && mk_admission_list_is_behind(g) ? MK_ADMISSION_LATER
                                                                     : MK_ADMISSION_DENIED;
 }
@@ -162,7 +167,7 @@ void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io
 
 /* A fixed list cannot name an operator whom a quorum chose later. That one must write to a module
  * during the rotation that lists it. */
-void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
+static void admission_judge(const struct mk_group *g, struct mk_verdict *ret,
                             const struct mk_bearer *b, enum mk_scope scope)
 {
     if (scope != MK_SCOPE_COMMITTEE && !mk_state_is_listed(g->st) &&
@@ -172,13 +177,34 @@ void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
         mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
 }
 
+/* An ACL with InMap has no PeerList, so only the map is left out here. */
+void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
+                            const struct mk_bearer *b, enum mk_scope scope)
+{
+    if (mk_state_may_only_join(g->st, &b->peer))
+        mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    else
+        admission_judge(g, ret, b, scope);
+}
+
+void mk_admission_of_caller(const struct mk_group *g, struct mk_verdict *ret,
+                            const struct mk_bearer *b, enum mk_scope scope)
+{
+    if (!mk_state_may_only_join(g->st, &b->peer)) {
+        mk_admission_verdict(g, ret, b, scope);
+        return;
+    }
+    mk_admission_of_client(g, ret, b, scope);
+    mk_admission_name_successor(g, ret);
+}
+
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope)
 {
     if (admission_is_member(g, &b->peer, scope))
         mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
     else
-        mk_admission_of_client(g, ret, b, scope);
+        admission_judge(g, ret, b, scope);
     mk_admission_name_successor(g, ret);
 }
 

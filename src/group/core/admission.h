@@ -23,8 +23,13 @@ bool mk_admission_is_outdated(const struct mk_group *g, const struct mk_verdict 
 /** Is it that, or a refusal by a list that is behind? */
 bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
                                const struct mk_peer *peer);
-/** The gate's verdict, as if the peer were no member. */
+/** For an admission in the log: the gate's verdict, as if the peer were no member. A key that may
+ * only join passes. */
 void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
+                            const struct mk_bearer *b, enum mk_scope scope);
+/** As mk_admission_verdict(), but a key that may only join passes. So each of its requests must be
+ * checked with mk_exec_permits(). */
+void mk_admission_of_caller(const struct mk_group *g, struct mk_verdict *ret,
                             const struct mk_bearer *b, enum mk_scope scope);
 /** As mk_group_judge(), without counting a refusal. */
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,

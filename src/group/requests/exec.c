@@ -28,6 +28,7 @@
 #include "group/requests/removed_keys.h"
 #include "group/requests/writes.h"
 #include "net/inner.h"
+#include "state/access.h"
 #include "state/carry.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
@@ -60,8 +61,8 @@ static unsigned exec_judge(struct mk_exec_conv *x, struct mk_fault *reterr)
     struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
     struct mk_verdict write, read;
 
-    mk_admission_verdict(g, &write, &b, MK_SCOPE_WRITE);
-    mk_admission_verdict(g, &read, &b, MK_SCOPE_READ);
+    mk_admission_of_caller(g, &write, &b, MK_SCOPE_WRITE);
+    mk_admission_of_caller(g, &read, &b, MK_SCOPE_READ);
     x->may_write = write.admitted;
     x->may_read = read.admitted;
     x->expires_ms = write.admitted ? write.expires_ms : write.again_ms;
@@ -81,6 +82,24 @@ static unsigned exec_judge(struct mk_exec_conv *x, struct mk_fault *reterr)
     mk_admission_note(g, &read);
     mk_verdict_fault(&x->denied, reterr);
     return write.pending || read.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
+}
+
+/* An empty command opens a series, and runs no rule. */
+bool mk_exec_permits(struct mk_exec_conv *x, enum mk_scope scope, struct mk_bytes call)
+{
+    const struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
+    const bool reads = scope == MK_SCOPE_READ;
+    struct mk_verdict v;
+
+    if (!(reads ? x->may_read : x->may_write))
+        return false;
+    if (!mk_state_may_only_join(x->g->st, &b.peer) || (!reads && call.n == 0) ||
+        mk_state_is_joining(x->g->st, reads, call))
+        return true;
+    mk_admission_verdict(x->g, &v, &b, scope);
+    if (!v.admitted)
+        x->denied = v;
+    return v.admitted;
 }
 
 static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes);
@@ -409,7 +428,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     struct mk_waiter *w;
     int rv;
 
-    if (!x->may_write) {
+    if (!mk_exec_permits(x, MK_SCOPE_WRITE, c->command)) {
         exec_deny_command(x, c);
         return;
     }
@@ -447,9 +466,9 @@ static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_request *
 }
 
 /* False: the client has been told why not. */
-static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id)
+static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id, struct mk_bytes query)
 {
-    if (!x->may_read)
+    if (!mk_exec_permits(x, MK_SCOPE_READ, query))
         exec_deny(x, id);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
         mk_exec_error(x, id, 1, MK_EFULL, "too many requests of this client in flight");
@@ -460,19 +479,19 @@ static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id)
 
 void mk_exec_poll(struct mk_exec_conv *x, const struct mk_exec_poll *poll)
 {
-    if (exec_takes_read(x, poll->id))
+    if (exec_takes_read(x, poll->id, poll->query))
         mk_polled_start(x, poll);
 }
 
 static void exec_await_in(struct mk_exec_conv *x, const struct mk_exec_await *request)
 {
-    if (exec_takes_read(x, request->id))
+    if (exec_takes_read(x, request->id, MK_BYTES(NULL, 0)))
         mk_awaiting_add(x, request);
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
 {
-    if (!exec_takes_read(x, q->id))
+    if (!exec_takes_read(x, q->id, q->query))
         return;
     if ((q->read & MK_READ_AGAIN) == 0 || !mk_link_speaks(x->conv->link, MK_PROTOCOL_QUERIES))
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);

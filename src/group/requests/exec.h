@@ -18,9 +18,9 @@ struct mk_exec_conv {
     struct mk_list direct;   /* answers that wait for a signature (direct.h) */
     unsigned n_following, n_awaiting;
     bool knows_of_deferring;
-    uint64_t dissent_ns; /* before which no further report of it is read */
-    unsigned n_waiting;  /* commands and queries in flight */
-    bool may_write, may_read;
+    uint64_t dissent_ns;      /* before which no further report of it is read */
+    unsigned n_waiting;       /* commands and queries in flight */
+    bool may_write, may_read; /* at all; see mk_exec_permits() */
     uint64_t epoch;           /* the newest that it knows */
     uint64_t expires_ms;      /* of its admission; unix */
     struct mk_verdict denied; /* of the scope that it lacks; counted when it is used */
@@ -44,6 +44,9 @@ void mk_exec_fault(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
                    const struct mk_fault *why);
 /** The same, where the error code is the only cause. */
 void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
+/** May it send that command or query now? Empty: a read that is no query of the machine. If not,
+ * mk_exec_refusal() says why. */
+bool mk_exec_permits(struct mk_exec_conv *x, enum mk_scope scope, struct mk_bytes call);
 /** Counts and explains what the client may not do. MK_EREFUSED; MK_ENOTLEADER: ask again. */
 int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr);
 /** The chain of rosters comes before the first answer that needs it. */

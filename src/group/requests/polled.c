@@ -380,7 +380,7 @@ void mk_polled_steer(struct mk_exec_conv *x, const struct mk_exec_steer *request
 
     if (request->what != MK_STEER_RELEASE && request->what != MK_STEER_RUN)
         mk_awaiting_cancel(x, request->id);
-    if (request->transaction.some && x->may_read &&
+    if (request->transaction.some && mk_exec_permits(x, MK_SCOPE_READ, MK_BYTES(NULL, 0)) &&
         (request->what == MK_STEER_KEEP || request->what == MK_STEER_KEEP_AGAIN))
         polled_keep(x, request, q != NULL && q->polled.begins);
     if (request->transaction.some && request->what == MK_STEER_RELEASE) {

@@ -7,6 +7,7 @@
 #include "group/requests/exec.h"
 #include "state/access.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/values.h>
 
 #include <string.h>
@@ -18,42 +19,52 @@ struct removed_keys {
     unsigned n;
 };
 
-static bool removed_keys_add(struct removed_keys *io, struct mk_bytes key)
+/* Notes a changed key, unless it is still admitted. False: there are too many. */
+static bool removed_keys_add(struct removed_keys *io, const struct mk_state *s, struct mk_bytes key)
 {
-    if (io->n == REMOVED_KEYS_SINGLY || key.n != sizeof io->v->b)
-        return false;
-    memcpy(io->v[io->n++].b, key.p, key.n);
-    return true;
-}
+    struct mk_peer peer;
 
-static bool removed_keys_add_many(struct removed_keys *io, const struct mk_map_many_op *many)
-{
-    for (size_t i = 0; i < many->changes.n; i++) {
-        if (!many->changes.v[i].value.some && !removed_keys_add(io, many->changes.v[i].key))
-            return false;
-    }
+    if (key.n != sizeof peer.b)
+        return false;
+    memcpy(peer.b, key.p, key.n);
+    if (!mk_state_omits_writer(s, &peer) && !mk_state_may_only_join(s, &peer))
+        return true;
+    if (io->n == REMOVED_KEYS_SINGLY)
+        return false;
+    io->v[io->n++] = peer;
     return true;
 }
 
 /* False: it may have removed keys that are not in io. */
-static bool removed_keys_read(struct removed_keys *io, const struct mk_surface *map, uint64_t index)
+static bool removed_keys_read(struct removed_keys *io, const struct mk_state *s,
+                              const struct mk_surface *map, uint64_t index)
 {
-    struct mk_arena arena = {0};
+    MK_AUTO_ARENA(arena);
     const struct mk_map_op *op;
     struct mk_commit c;
-    bool is_known = false;
 
-    if (mk_surface_private_commit_at(map, index, &c) != 0 || c.payload.n == 0)
+    if (mk_surface_private_commit_at(map, index, &c) != 0)
         return false;
-    if (c.payload.p[0] == mk_map_op_Insert || c.payload.p[0] == mk_map_op_CompareSet)
-        return true;
     op = mk_decode_in(&arena, &mk_map_op_type, c.payload);
-    if (op != NULL && op->tag == mk_map_op_Remove)
-        is_known = removed_keys_add(io, op->u.remove.key);
-    else if (op != NULL && op->tag == mk_map_op_Many)
-        is_known = removed_keys_add_many(io, &op->u.many);
-    mk_arena_done(&arena);
-    return is_known;
+    if (op == NULL)
+        return false;
+    switch ((enum mk_map_op_tag)op->tag) {
+    case mk_map_op_Insert:
+        return removed_keys_add(io, s, op->u.insert.key);
+    case mk_map_op_Remove:
+        return removed_keys_add(io, s, op->u.remove.key);
+    case mk_map_op_CompareSet:
+        return removed_keys_add(io, s, op->u.compare_set.key);
+    case mk_map_op_Many:
+        for (size_t i = 0; i < op->u.many.changes.n; i++) {
+            if (!removed_keys_add(io, s, op->u.many.changes.v[i].key))
+                return false;
+        }
+        return true;
+    case mk_map_op_Clear:
+        break;
+    }
+    return false;
 }
 
 void mk_removed_keys_applied(struct mk_group *g)
@@ -65,7 +76,7 @@ void mk_removed_keys_applied(struct mk_group *g)
     if (map == NULL || map->index == g->removed_keys.map_index)
         return;
     for (uint64_t i = g->removed_keys.map_index + 1; are_known && i <= map->index; i++)
-        are_known = removed_keys_read(&removed, map, i);
+        are_known = removed_keys_read(&removed, g->st, map, i);
     g->removed_keys.map_index = map->index;
     if (!are_known) {
         mk_group_rejudge(g);

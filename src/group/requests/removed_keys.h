@@ -1,7 +1,7 @@
 /* removed_keys.h - ends the admission of clients whose keys have left the map of the clause InMap.
  *
- * Only a removal costs a pass over the connections. A changed value admits the same keys, and a new
- * key is noticed when its client next asks (exec.c). */
+ * Only a removal costs a pass over the connections, and so does a value that lets its key only
+ * join. A new key is noticed when its client next asks (exec.c). */
 #ifndef GROUP_REMOVED_KEYS_H
 #define GROUP_REMOVED_KEYS_H
 

@@ -4,14 +4,30 @@
 #include "group/core/order.h"
 #include "group/requests/barriers.h"
 #include "group/requests/direct.h"
+#include "state/cancellations.h"
 #include "state/writes.h"
+
+/* A key that may only join must be able to take back a command that was refused. */
+static bool writes_are_permitted(struct mk_exec_conv *x, const struct mk_signed_write *w)
+{
+    bool all = w->barrier ? x->may_read : x->may_write;
+
+    for (size_t i = 0; all && i < w->commands.n; i++) {
+        const struct mk_bytes command = w->commands.v[i].command;
+
+        all = w->barrier ? mk_cancellation_is(x->g->st, command) ||
+                               mk_exec_permits(x, MK_SCOPE_READ, MK_BYTES(NULL, 0))
+                         : mk_exec_permits(x, MK_SCOPE_WRITE, command);
+    }
+    return all;
+}
 
 static int writes_check(struct mk_exec_conv *x, const struct mk_exec_write *w,
                         struct mk_fault *reterr)
 {
     struct mk_group *g = x->g;
 
-    if (!(w->write.barrier ? x->may_read : x->may_write))
+    if (!writes_are_permitted(x, &w->write))
         return mk_exec_refusal(x, reterr);
     if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
         return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
