@@ -1,6 +1,7 @@
 /* losses.c - the state that a rotation leaves behind, and how much of it there is. */
 #include "rotation/internal.h"
 
+#include <internal/asker.h>
 #include <internal/code_key.h>
 #include <mosaik/text.h>
 
@@ -146,6 +147,8 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb)
 
     if (rv != 0)
         return rv;
+    if (r->o->keys.n > 0) /* where readers are gated, a stranger gets no count of entries */
+        mk_network_ask_as(net, &r->o->keys.v[0]);
     for (size_t i = 0; i < peers->n; i++)
         mk_network_hint(net, peers->v[i].address, NULL);
     survey = mk_survey_new(net);

@@ -48,7 +48,8 @@ const struct mk_str *mk_acl_map(const struct mk_acl_composition *acl);
 int mk_apply_require_writer(struct mk_apply *a);
 
 /** Asks the member at that address, or its successor there; blocks. *ret is lent from a.
- * MK_ENOTLEADER: the member has not caught up. */
+ * MK_ENOTLEADER: the member has not caught up; MK_EREFUSED: readers are gated, and n does not ask
+ * as a member or the operator (asker.h). */
 int mk_node_ask_access(struct mk_network *n, struct mk_access_view *ret, struct mk_str address,
                        const struct mk_id *deployment, uint32_t timeout_ms, struct mk_arena *a,
                        struct mk_fault *reterr);

@@ -61,7 +61,8 @@ const struct mk_witness *mk_network_witness(const struct mk_network *n);
 uint16_t mk_network_port(const struct mk_network *n); /* 0 if it does not listen */
 /** Appends one JSON object, for people and monitors: links, bonds and why one is not ready,
  * producers with their subscribers and lags, consumers, whom a clause refused, tickets. Its keys
- * are in docs/reference/cli.md. A handle that listens answers `coalition status --node` with it. */
+ * are in docs/reference/cli.md. A handle that listens answers `coalition status --node` with it,
+ * but tells only the holder of its own key who its peers are. */
 void mk_network_status(struct mk_network *n, struct mk_buf *json);
 /** Adds a cold-start contact, "<peer hex>@host:port"; copied. MK_EMALFORMED with the rule. */
 int mk_network_hint(struct mk_network *n, struct mk_str hint, struct mk_fault *reterr);

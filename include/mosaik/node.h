@@ -179,8 +179,9 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why);
 /** The port of `http`; 0: none. */
 uint16_t mk_node_http_port(const struct mk_node *n);
 
-/** Asks the node at "<peer hex>@host:port" for its mk_node_status() object. Blocks. MK_EUNREACHABLE
- * with what happened. */
+/** Asks the node at "<peer hex>@host:port" for its mk_node_status() object. Only a member or an
+ * operator gets the keys and addresses of its clients. Blocks. MK_EUNREACHABLE with what happened.
+ */
 int mk_node_ask_status(struct mk_network *n, struct mk_str address, uint32_t timeout_ms,
                        struct mk_buf *json, struct mk_fault *reterr);
 

@@ -38,8 +38,8 @@ int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, s
                          struct mk_fault *reterr);
 
 /** A handle that listens on loopback is taken to be for this machine alone: it accepts relayed
- * links and calls back only for peers that it dials itself. After this call it does so for
- * everybody. */
+ * links and calls back only for peers that it dials itself. One that does not listen calls nobody
+ * back, since that shows its address. After this call either does so for everybody. */
 void mk_network_expose(struct mk_network *n);
 
 #define MK_RELAY_MBIT 16u

@@ -48,7 +48,9 @@ int agent_take_pin(enum coa_pin *ret, const struct coa_coalition_file *f, const 
 [[nodiscard]] int agent_check_pin_early(const char *path, const char *expect);
 /** Runs the loop for that long, so that members are not asked all the time. */
 void agent_pause(struct agent *a, uint32_t ms);
-/** If path is a node's directory, the advice about silent members says how to start that node. */
+/** If path is a node's directory, the advice about silent members says how to start that node. An
+ * agent without a key then asks for statuses as the owner, also in a society's or `up`'s directory.
+ */
 void agent_learn_node(struct agent *a, const char *path);
 void agent_close(struct agent *a);
 

@@ -24,5 +24,10 @@ const char *node_config_at(struct mk_arena *arena, const char *word);
 /** A node file and its key. ret is zeroed before, and is to be freed also after a failure. */
 [[nodiscard]] int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *ret,
                             struct mk_key *ret_key, struct mk_fault *fault);
+/** Has net ask for statuses and writers as the owner of a node file, of a directory with a node, or
+ * of the directory of `up`. Without a readable key there, it goes on asking as a stranger. */
+void node_ask_as_owner(struct mk_network *net, const char *path);
+/** The same with the key in that file; NULL: nothing changes. A status, after a complaint. */
+[[nodiscard]] int node_ask_with_key(struct mk_network *net, const char *file);
 
 #endif

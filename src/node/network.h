@@ -18,6 +18,7 @@
 #include <mosaik/reference.h>
 
 #define MK_HOST_PORT_MAX 256u /* bytes of "host:port" */
+#define MK_WARRANT_LEN 128u   /* status/asker.c */
 #define MK_BOND_SAID_MAX 8u   /* remembered lines about members */
 
 struct mk_network {
@@ -47,13 +48,14 @@ struct mk_network {
     struct mk_witness_watch evidence;
     struct mk_net_watch links;
     struct mk_discovery_watch records;
-    uint64_t tags_seen;                /* mk_discovery_tags_seq() by which streams were judged */
-    struct mk_standings *standings;    /* standing.c */
-    struct mk_signal signal;           /* what is known of others changed */
-    struct mk_service status;          /* protocol "status"; served if we listen */
-    struct json_t *(*tell)(void *arg); /* the status; NULL: what mk_network_json() says */
-    struct mk_service renewals;        /* protocol "tickets" (renew.c) */
-    struct mk_list renewed;            /* peers that renewed within the last second */
+    uint64_t tags_seen;             /* mk_discovery_tags_seq() by which streams were judged */
+    struct mk_standings *standings; /* standing.c */
+    struct mk_signal signal;        /* what is known of others changed */
+    struct mk_service status;       /* protocol "status"; served if we listen */
+    /** The status that this peer gets; NULL: what mk_network_json() says. */
+    struct json_t *(*tell)(void *arg, const struct mk_peer *asker);
+    struct mk_service renewals; /* protocol "tickets" (renew.c) */
+    struct mk_list renewed;     /* peers that renewed within the last second */
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
     void (*retake)(void *arg, const struct mk_link *from, const struct mk_wire_tickets *tickets);
@@ -62,6 +64,8 @@ struct mk_network {
     bool (*interrupted)(void *arg);                       /* mk_network_on_wait() */
     void *interrupted_arg;
     bool lists_origins; /* of mk_network_allow_origins() */
+    bool has_warrant;   /* of mk_network_ask_as() */
+    uint8_t warrant[MK_WARRANT_LEN];
 };
 
 /** An object on a bond that must be notified when the bond moves to a deployment. */

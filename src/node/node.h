@@ -123,6 +123,7 @@ struct mk_node {
     bool offered;            /* the first components have been added */
     struct mk_service trace; /* protocol "trace" */
     struct mk_service operate;
+    bool http_is_loopback;
     struct mk_service describe; /* protocol "config" */
     struct mk_service carried;  /* host/carry.c */
     struct mk_history *past;    /* host/history.c */
@@ -213,7 +214,7 @@ void mk_host_dial_roster(struct mk_host *h, const struct mk_roster *next);
 struct mk_subjects;
 /** Appends what the drivers of these hosts state (driver_metrics.c). */
 void mk_drivers_metrics(const struct mk_subjects *hosts, struct mk_buf *out);
-/** Its network answers the protocol "status" with what mk_node_status() says. */
+/** Its network answers the protocol "status" with what mk_node_status_for() says. */
 void mk_status_serve(struct mk_node *n);
 /** Serves the protocol "trace" (trace.c). */
 int mk_trace_serve(struct mk_node *n);

@@ -27,4 +27,21 @@ void mk_findings_put_status(json_t *io, const struct mk_host *h);
 /** Adds `files` to a component's object, if it has a file store (files.c). */
 void mk_files_put_status(json_t *io, const struct mk_host *h);
 
+/* --- who asks, and what that peer is told. An asker that is NULL has proven no key. ----------- */
+
+/** Appends the warrant of mk_network_ask_as(), if there is one (asker.c). */
+void mk_asker_put(struct mk_buf *opening, const struct mk_network *n);
+/** Cuts a warrant off an opening, and returns its signer; without a valid one, the link's peer. */
+struct mk_peer mk_asker_take(struct mk_bytes *io_opening, const struct mk_link *from);
+/** mk_node_status(), as far as that peer may know it. Given. */
+json_t *mk_node_status_for(struct mk_node *n, const struct mk_peer *asker);
+/** Cuts down a status of this node, or of a fellow member, to that (insiders.c). */
+void mk_status_restrict(json_t *io, struct mk_node *n, const struct mk_peer *asker);
+/** May that peer have the component's list of writers? */
+bool mk_host_tells_writers(const struct mk_host *h, const struct mk_peer *asker);
+/** Removes the keys and addresses of clients from a status (withhold.c). */
+void mk_status_withhold(json_t *io, const struct mk_peer *asker);
+/** Removes from a component's object the sizes that say nothing about its health. */
+void mk_status_withhold_sizes(json_t *io);
+
 #endif

@@ -22,7 +22,7 @@ PASSWORD = 'hunter2'
 
 def links(wan, host, peer):
     """The peers that a node has links to, each with whether the link is relayed."""
-    said = json.loads(wan.run(host, PROGRAM, 'status', '--node', f'{peer}@127.0.0.1:{PORT}', '--json').out)
+    said = json.loads(wan.run(host, PROGRAM, 'status', '--node', f'{peer}@127.0.0.1:{PORT}', '--key', f'{host}/node.key', '--json').out)
     return {link['peer']: link['remote'].endswith(':relay') for link in said['nodes'][0]['links']}
 
 

@@ -1,4 +1,5 @@
 """Events that change who writes and who operates."""
+import json
 import re
 from collections.abc import Iterable
 
@@ -19,7 +20,7 @@ def decide(ops: Operators, author: Host, *command: str) -> None:
 
 def change_writers(ops: Operators, organism: str, admit: list[str], exclude: list[str], as_operator: bool = False) -> None:
     def has_changed() -> bool:
-        listed = set(ops.users.integrator.ask('writers', ops.users.handshake, '--component', organism)['writers'])
+        listed = set(json.loads(author.coalition('writers', *source, '--component', organism, '--json'))['writers'])
         return listed.issuperset(admit) and listed.isdisjoint(exclude)
     change = *(f'--admit={peer}' for peer in admit), *(f'--exclude={peer}' for peer in exclude)
     if organism == ops.unlisted:

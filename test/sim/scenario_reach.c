@@ -4,10 +4,15 @@
 #include "../unit/unit.h"
 
 #include "discovery/callback.h"
+#include "group/core/admission.h"
 #include "group/requests/exec.h"
 #include "node/node.h"
+#include "node/status.h"
+#include "node/status/question.h"
+#include <internal/asker.h>
 #include <mosaik/reach.h>
 
+#include <stdio.h>
 #include <string.h>
 
 enum { ANN = 20, BEN };
@@ -173,7 +178,7 @@ struct scene {
     struct mk_network *ann, *ben; /* he is behind a NAT */
 };
 
-/* Nothing is relayed, and both have neighbours enough. */
+/* Nothing is relayed, and both have neighbours enough. Ben wants to be reached. */
 static struct scene scene_new(void)
 {
     struct scene s = {.c = far(shelf_new(9))};
@@ -182,6 +187,7 @@ static struct scene scene_new(void)
     world_nat(s.c->w, BEN, 1);
     s.ann = shelf_agent(s.c, ANN, /* listen= */ true, NULL);
     s.ben = shelf_agent(s.c, BEN, /* listen= */ false, NULL);
+    mk_network_expose(s.ben);
     world_run(s.c->w, 10000);
     assert_null(mk_net_link(s.ann->net, &s.ben->key.peer));
     return s;
@@ -204,6 +210,65 @@ static void test_a_call_back(void **state)
     world_break(s.c->w, ANN, BEN);
     world_run(s.c->w, 60000);
     assert_true(reaches(s.c, s.ann, s.ben, MK_PATH_DIRECT, 0));
+    scene_free(s);
+}
+
+/* Whoever knows a client's key can reach it only through a relay, which hides its address. */
+static void test_a_client_calls_nobody_back(void **state)
+{
+    struct scene s = {.c = far(shelf_new(9))};
+
+    (void)state;
+    s.ann = shelf_agent(s.c, ANN, /* listen= */ true, NULL);
+    s.ben = shelf_agent(s.c, BEN, /* listen= */ false, NULL);
+    world_run(s.c->w, 10000);
+    assert_int_equal(
+        mk_discovery_entry(s.ann->discovery, &(struct mk_peer_entry){}, &s.ben->key.peer),
+        MK_ENOTFOUND);
+    mk_discovery_want(s.ann->discovery, &s.ben->key.peer, NULL);
+    assert_true(reaches(s.c, s.ann, s.ben, MK_PATH_RELAYED, 2000));
+    assert_false(reaches(s.c, s.ann, s.ben, MK_PATH_DIRECT, 20000));
+    scene_free(s);
+}
+
+/* Does member 0 tell Ann that? With `of`, it answers for that member. */
+static bool tells(struct scene s, const struct mk_peer *of, const char *text)
+{
+    struct mk_status_answer a = {};
+    struct mk_question q = {s.ann, &a, s.c->peers[0]};
+    bool found;
+
+    mk_question_poll(&q, of != NULL ? MK_STATUS_OF : "status",
+                     of != NULL ? MK_ID_BYTES(of) : MK_BYTES(NULL, 0));
+    world_run(s.c->w, 1000);
+    mk_question_finish(&q, 1000);
+    assert_int_equal(a.status, 0);
+    found = strstr(mk_buf_text(&a.json), text) != NULL;
+    mk_buf_done(&a.json);
+    return found;
+}
+
+static void test_a_stranger_is_told_of_no_client(void **state)
+{
+    struct scene s = scene_new();
+    const char *ben = MK_HEX(&s.ben->key.peer);
+    struct mk_verdict refusal = {.admitted = false};
+
+    (void)state;
+    snprintf(refusal.reason, sizeof refusal.reason, "%s is refused", ben);
+    mk_admission_note(s.c->members[1].host->group, &refusal);
+    assert_false(tells(s, NULL, ben));
+    assert_true(tells(s, &s.c->peers[1], "(withheld) is refused"));
+
+    /* A host sees the warrants that others send it. */
+    mk_network_ask_as(s.ben, &s.c->keys[2]);
+    memcpy(s.ann->warrant, s.ben->warrant, sizeof s.ann->warrant);
+    s.ann->has_warrant = true;
+    assert_false(tells(s, NULL, ben));
+
+    mk_network_ask_as(s.ann, &s.c->keys[2]);
+    assert_true(tells(s, NULL, ben));
+    assert_true(tells(s, &s.c->peers[1], ben));
     scene_free(s);
 }
 
@@ -368,6 +433,8 @@ int main(void)
         cmocka_unit_test(test_who_is_admitted),
         cmocka_unit_test(test_a_listener_on_loopback_stays_hidden),
         cmocka_unit_test(test_a_call_back),
+        cmocka_unit_test(test_a_client_calls_nobody_back),
+        cmocka_unit_test(test_a_stranger_is_told_of_no_client),
         cmocka_unit_test(test_call_backs_that_are_ignored),
         cmocka_unit_test(test_neighbours_behind_one_nat),
         cmocka_unit_test(test_a_node_reaches_its_own_leader),

@@ -1,5 +1,7 @@
-/* test_peer_status.c - the causes and states that a node states, and those of an older node. */
+/* test_peer_status.c - the causes and states that a node states, those of an older node, and
+ * what it withholds from strangers. */
 #include "node/proposals/wire.h"
+#include "node/status.h"
 
 #include <internal/peer_status.h>
 
@@ -135,6 +137,30 @@ static void an_older_proposal_has_only_its_note(void **state)
                          cases[i].state);
 }
 
+static void a_field_that_is_not_listed_shows_no_client(void **state)
+{
+    const struct mk_peer host = {{0xaa}}, client = {{0xbb}}, asker = {{0xcc}};
+    json_t *status =
+        json_pack("{s:[{s:[s], s:o, s:{s:i}, s:[{s:s, s:i}]}], s:[s], s:s}", "components", "roster",
+                  MK_HEX(&host), "later",
+                  json_sprintf("%.16s, %.16s, %s, 192.0.2.7:4000, [2001:db8::1]:80; 0.7.0 [3]",
+                               MK_HEX(&host), MK_HEX(&client), MK_HEX(&asker)),
+                  "by_key", MK_HEX(&client), 1, "rows", "peer", MK_HEX(&client), "lag", 5, "relays",
+                  "192.0.2.1:7700", "last_refusal", "client.example:80: too slow");
+    json_t *expected =
+        json_pack("{s:[{s:[s], s:o, s:{}, s:[{s:s, s:i}]}], s:[s]}", "components", "roster",
+                  MK_HEX(&host), "later",
+                  json_sprintf("%.16s, (withheld), %s, (withheld), (withheld); 0.7.0 [3]",
+                               MK_HEX(&host), MK_HEX(&asker)),
+                  "by_key", "rows", "peer", "(withheld)", "lag", 5, "relays", "192.0.2.1:7700");
+
+    (void)state;
+    mk_status_withhold(status, &asker);
+    assert_true(json_equal(status, expected));
+    json_decref(status);
+    json_decref(expected);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +169,7 @@ int main(void)
         cmocka_unit_test(a_roster_is_bounded),
         cmocka_unit_test(a_proposal_states_how_far_it_is),
         cmocka_unit_test(an_older_proposal_has_only_its_note),
+        cmocka_unit_test(a_field_that_is_not_listed_shows_no_client),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

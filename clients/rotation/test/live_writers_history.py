@@ -61,7 +61,7 @@ def rotated():
     stays_out('north')
     checked('get', 'site', '7', '--key', 'bob.key', *WAIT)
     fails(1, 'not among the writers', 'get', 'north', '7', '--key', 'ann.key', *WAIT)
-    assert ask('writers', 'site', *WAIT)['operator'] == peers['heir']
+    assert ask('writers', 'site', *HEIR, *WAIT)['operator'] == peers['heir']
 
 
 def emptied():

@@ -62,7 +62,7 @@ def hundred_writers():
     after = [until(lambda name=name: use(name), 'its process') for name in OWNERS]
     print(f'# memory and disk: {before} -> {after}; the longest of {len(waits)} writes took {max(waits):.3f} s')
     assert all(new < 1.05 * old for host in zip(before, after, strict=True) for old, new in zip(*host, strict=True))
-    assert len(ask('writers', 'site', *WAIT)['writers']) == 102 and writes('writer0') and writes('writer99')
+    assert len(ask('writers', 'site', *OPERATOR, *WAIT)['writers']) == 102 and writes('writer0') and writes('writer99')
     checked('handshake', 'east', '-o', 'later')
     checked('check', 'proof', 'first.proof', '--trust', 'later')
 

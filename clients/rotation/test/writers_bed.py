@@ -40,5 +40,5 @@ def change(*words):
 
 
 def listed(where):
-    writers = ask('writers', where, *WAIT)['writers']
+    writers = ask('writers', where, *OPERATOR * (where == 'site'), *WAIT)['writers']
     return {name for name, peer in peers.items() if peer in writers}

@@ -6,6 +6,7 @@
 #include "membership/membership.h"
 #include "names.h"
 #include "supervise.h"
+#include "node_address.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -153,6 +154,13 @@ static void agent_learn_society(struct agent *a, const char *directory)
 
 void agent_learn_node(struct agent *a, const char *path)
 {
+    const char *dir = target_directory(path);
+    const enum target_kind kind = target_kind_of(dir);
+
+    /* Any other file that lies beside a node's may be of hosts that need not learn who asks. */
+    if (!a->has_key && (kind == TARGET_SOCIETY || (kind == TARGET_UP && a->of_up) ||
+                        target_kind_of(path) == TARGET_NODE))
+        node_ask_as_owner(a->net, dir);
     if (target_kind_of(path) == TARGET_NODE)
         a->node_advice = target_fill("if your node is not running, start it with `coalition host "
                                      "start @`, or through its service",

@@ -3,6 +3,8 @@
 #include "host_names.h"
 #include "target.h"
 
+#include <internal/asker.h>
+#include <internal/cleanup.h>
 #include <internal/reach.h>
 #include <mosaik/node.h>
 #include <mosaik/text.h>
@@ -31,6 +33,36 @@ int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *
     int rv = load_node(ret, config, fault);
 
     return rv != 0 ? rv : load_key(ret_key, mk_files_beside(arena, config, ret->key), fault);
+}
+
+void node_ask_as_owner(struct mk_network *net, const char *path)
+{
+    MK_AUTO_ARENA(arena);
+    MK_AUTO(coa_node_file_done) struct coa_node_file f = {0};
+    MK_AUTO(mk_key_done) struct mk_key key = {0};
+    const char *config = node_config_at(&arena, path);
+    struct mk_fault ignored;
+    int rv = MK_ENOTFOUND;
+
+    if (target_kind_of(path) == TARGET_UP)
+        rv = load_key(&key, mk_files_join(&arena, path, MK_STR("operator.key")), &ignored);
+    else if (config != NULL)
+        rv = node_load(&arena, config, &f, &key, &ignored);
+    if (rv == 0)
+        mk_network_ask_as(net, &key);
+}
+
+int node_ask_with_key(struct mk_network *net, const char *file)
+{
+    MK_AUTO(mk_key_done) struct mk_key key = {0};
+    struct mk_fault why = {{0}};
+
+    if (file == NULL)
+        return 0;
+    if (load_key(&key, file, &why) != 0)
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
+    mk_network_ask_as(net, &key);
+    return 0;
 }
 
 const char *node_local_address(struct mk_arena *arena, const char *listen)

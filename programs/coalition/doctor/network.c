@@ -332,6 +332,7 @@ static json_t *network_own_answer(struct doctor *d)
                     &fault) != 0)
         return NULL;
     d->own_address = answer.address.p;
+    node_ask_as_owner(net, d->config);
     mk_node_ask_all(net, &answer, 1, d->timeout_ms);
     node = health_node(&answer);
     mk_buf_done(&answer.json);

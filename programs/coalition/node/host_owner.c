@@ -4,6 +4,7 @@
 #include "node_address.h"
 #include "target.h"
 
+#include <internal/asker.h>
 #include <internal/pause.h>
 #include <internal/peer_status.h>
 #include <mosaik/loop.h>
@@ -64,6 +65,8 @@ int host_owner_open(struct host_owner *ret, const char *dir)
     if (rv == 0)
         rv = mk_network_open(ret->site.loop, &ret->client.network, &(struct mk_network_options){0},
                              &why);
+    if (rv == 0)
+        mk_network_ask_as(ret->client.network, &ret->key);
     return complain_of(rv, &why);
 }
 

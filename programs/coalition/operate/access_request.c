@@ -292,7 +292,7 @@ static int request_propose(struct requesting *x)
 int access_request_run(const struct access_request *r)
 {
     struct requesting x = {r};
-    int status = access_target_open(&x.target, r->path, r->component, r->timeout_ms);
+    int status = access_target_open(&x.target, r->path, r->component, r->key, r->timeout_ms);
 
     if (status == 0)
         status = request_plan(&x);

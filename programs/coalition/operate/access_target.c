@@ -1,5 +1,6 @@
 /* access_target.c - see access_target.h. */
 #include "access_target.h"
+#include "node_address.h"
 #include "target.h"
 
 #include "rotation/rosters.h"
@@ -47,7 +48,7 @@ int access_target_read(struct access_target *t, struct mk_fault *reterr)
     struct mk_id answers[MK_ROSTER_MAX];
     struct mk_arena arena = {0};
     struct mk_access_view view = {0};
-    size_t same = 0;
+    size_t same = 0, refusals = 0;
     int rv = mk_fault(reterr, MK_ETIMEDOUT, "its hosts give different answers");
 
     t->n_answering = 0;
@@ -57,8 +58,13 @@ int access_target_read(struct access_target *t, struct mk_fault *reterr)
             mk_node_ask_access(t->agent.net, &view, address, &t->component.reference.deployment,
                                ACCESS_ASK_MS, &arena, reterr);
 
-        if (error != 0) {
+        refusals += error == MK_EREFUSED;
+        if (2 * refusals > t->n_addresses) {
             rv = error;
+            break;
+        }
+        if (error != 0) {
+            rv = error == MK_EREFUSED ? MK_ETIMEDOUT : error; /* one host may lie */
             continue;
         }
         t->addresses[i] = t->addresses[t->n_answering];
@@ -116,7 +122,7 @@ static int access_find_members(struct access_target *t, const char *path, uint32
 }
 
 int access_target_open(struct access_target *ret, const char *path, const char *component,
-                       uint32_t timeout_ms)
+                       const char *key, uint32_t timeout_ms)
 {
     const uint64_t deadline = deadline_in(timeout_ms != 0 ? timeout_ms : ACCESS_OPEN_MS);
     struct mk_fault why = {{0}};
@@ -124,6 +130,8 @@ int access_target_open(struct access_target *ret, const char *path, const char *
 
     *ret = (struct access_target){0};
     status = agent_open(&ret->agent, path, NULL);
+    if (status == 0 && target_kind_of(path) != TARGET_NODE)
+        status = node_ask_with_key(ret->agent.net, key);
     if (status != 0)
         return status;
     if (access_find(&ret->component, &ret->agent.file, component, &why) != 0)
@@ -133,8 +141,13 @@ int access_target_open(struct access_target *ret, const char *path, const char *
     status = access_find_members(ret, path, left_until(deadline));
     if (status != 0)
         return status;
-    while ((rv = access_target_read(ret, &why)) != 0 && left_until(deadline) > ACCESS_RETRY_MS)
+    while ((rv = access_target_read(ret, &why)) != 0 && rv != MK_EREFUSED &&
+           left_until(deadline) > ACCESS_RETRY_MS)
         agent_pause(&ret->agent, ACCESS_RETRY_MS);
+    if (rv == MK_EREFUSED)
+        return complain_from(STATUS_CHECK, &why,
+                             "%s: %s; give your node's directory, or the operator's key with --key",
+                             ret->name, why.text);
     if (rv == 0 || (rv == MK_EUNREACHABLE && ret->is_own))
         return host_owner_complain(&ret->owner, rv, &why);
     return complain_from(rv == MK_ERETIRED ? STATUS_CHECK : STATUS_TIMEOUT, &why,

@@ -23,10 +23,10 @@ struct access_target {
     struct mk_arena view_arena;
 };
 
-/** component NULL: the only organism. timeout_ms 0: the default. Returns a status, after a
- * complaint. Always end with access_target_close(). */
+/** component NULL: the only organism. key: the file of the operator's, or NULL. timeout_ms 0: the
+ * default. Returns a status, after a complaint. Always end with access_target_close(). */
 int access_target_open(struct access_target *ret, const char *path, const char *component,
-                       uint32_t timeout_ms);
+                       const char *key, uint32_t timeout_ms);
 void access_target_close(struct access_target *t);
 /** One attempt to renew t->view. */
 [[nodiscard]] int access_target_read(struct access_target *t, struct mk_fault *reterr);

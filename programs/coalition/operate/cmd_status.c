@@ -25,7 +25,7 @@
 #define ADVICE_MS_MAX 1000u /* of the timeout, kept for finding out why nobody answered */
 
 struct status_input {
-    const char *file, *node;
+    const char *file, *node, *key;
     uint32_t timeout_ms;
     uint64_t deadline; /* of all steps together */
     bool json, verbose;
@@ -64,6 +64,8 @@ static void status_parse(struct status_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"node", 'n', "NODE", "Ask only this node", .text = &in->node},
+        {"key", 'k', "FILE", "Ask with the operator's key or a node's, to see who the clients are",
+         .text = &in->key},
         {"verbose", 'v', NULL,
          "Print every detail, with full ids, missed turns, and each member's view of the roster",
          .given = &in->verbose},
@@ -413,6 +415,14 @@ static bool status_none_answered(const json_t *nodes)
     return true;
 }
 
+/** Without --key, a node's own directory has the key. A status, after a complaint. */
+static int status_take_key(const struct status_input *in, struct mk_network *net)
+{
+    if (in->node != NULL)
+        node_ask_as_owner(net, in->node);
+    return node_ask_with_key(net, in->key);
+}
+
 /** One node, named as a member of the file. */
 static int status_ask_member(const struct status_input *in, json_t *nodes)
 {
@@ -422,6 +432,8 @@ static int status_ask_member(const struct status_input *in, json_t *nodes)
 
     if (rv == 0)
         rv = node_address(&a, in->file, in->node, &a.arena, &one.address);
+    if (rv == 0)
+        rv = status_take_key(in, a.net);
     if (rv == 0)
         status_ask(a.net, &one, 1, in->timeout_ms, nodes);
     agent_close(&a);
@@ -439,9 +451,11 @@ static int status_ask_all(const struct status_input *in, const char *path, json_
     const uint32_t advice_ms =
         advises && e.agents->file.peers.n > 0 ? (uint32_t)mk_min(left_ms / 10, ADVICE_MS_MAX) : 0;
 
+    if (rv == 0 && e.n_agents > 0)
+        rv = node_ask_with_key(e.agents->net, in->key);
     if (rv == 0)
         *ret_spanned = status_spanned_of(in, &e, left_ms - advice_ms, nodes);
-    if (advises && status_none_answered(nodes))
+    if (rv == 0 && advises && status_none_answered(nodes))
         *ret_advice = agent_silence_advice_within(e.agents, advice_ms);
     examined_close(&e);
     return rv;
@@ -473,12 +487,13 @@ static int status_ask_one(const struct status_input *in, json_t *nodes)
     rv = mk_loop_open(&loop, NULL, &fault);
     if (rv == 0)
         rv = mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault);
-    if (rv == 0)
+    status = rv == 0 ? status_take_key(in, net) : complain_of(rv, &fault);
+    if (status == 0)
         status_ask(net, &answer, 1, in->timeout_ms, nodes);
     mk_network_close(net);
     mk_loop_free(loop);
     mk_arena_done(&arena);
-    return complain_of(rv, &fault);
+    return status;
 }
 
 /** Prints them, unless the output is JSON. Returns an exit status. */

@@ -36,7 +36,7 @@ static void writers_print_json(const struct access_target *t)
 static int writers_show(const struct access_request *r)
 {
     struct access_target t;
-    int status = access_target_open(&t, r->path, r->component, r->timeout_ms);
+    int status = access_target_open(&t, r->path, r->component, r->key, r->timeout_ms);
 
     if (status == 0)
         status = access_target_need_listed(&t, r->path);
@@ -59,7 +59,7 @@ int cmd_writers(int argc, char **argv)
         {"exclude", 0, "PEER", "Propose that it may no longer write; may be repeated",
          .text = exclude, .count = &r.n_exclude, .max = MK_ACCESS_KEYS_MAX},
         {"key", 'k', "FILE",
-         "Propose with the operator's key (default: your node proposes and agrees)",
+         "List or propose with the operator's key (default: your node proposes and agrees)",
          .text = &r.key},
         OPTIONS_ACCESS_REQUEST(&r),
         {0},

@@ -292,6 +292,9 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     mk_discovery_watch(n->discovery, &n->records);
     mk_net_use_relays(n->net, network_put_credentials, n);
     network_hide(n, network_is_private(o));
+    /* A call back would show a client's address to anybody who knows its key. A relay does not. */
+    if (o->listen == NULL)
+        mk_discovery_hide(n->discovery, true);
     mk_network_lists_recall(n);
     rv = mk_network_renewals_serve(n);
     MK_ASSERT(rv == 0);

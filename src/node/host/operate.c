@@ -15,6 +15,7 @@
 #include "state/retirement.h"
 #include "node/host/newest.h"
 #include "node/node.h"
+#include "node/status.h"
 
 #include <internal/outcome.h>
 #include <internal/queries.h>
@@ -142,13 +143,17 @@ static int operate_remove(struct mk_host *h, struct mk_buf *answer,
     return rv;
 }
 
-/* Anybody may ask, as anybody may read the ACL in a file. */
-static int operate_access(const struct mk_host *h, struct mk_buf *answer, struct mk_fault *fault)
+/* Where anybody may read, the receipts name the writers anyway. A member that is behind may not
+ * know the asker yet, so it says that first. */
+static int operate_access(const struct mk_host *h, const struct mk_peer *asker,
+                          struct mk_buf *answer, struct mk_fault *fault)
 {
     struct mk_access_view view;
     struct mk_arena arena = {0};
-    const int rv = mk_group_access(h->group, &view, &arena, fault);
+    int rv = mk_group_access(h->group, &view, &arena, fault);
 
+    if (rv == 0 && !mk_host_tells_writers(h, asker))
+        rv = mk_fault(fault, MK_EREFUSED, "only its owners and its operator may list its writers");
     if (rv == 0)
         mk_encode(answer, &mk_access_view_type, &view);
     mk_arena_done(&arena);
@@ -186,8 +191,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
     return &MK_ZERO_ID;
 }
 
-static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
-                            struct mk_buf *out, struct mk_fault *fault)
+static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_peer *asker,
+                            const struct mk_operate *o, struct mk_buf *out, struct mk_fault *fault)
 {
     struct mk_host *h = o->tag == mk_operate_Access ? mk_node_newest_host(n, &o->u.access)
                                                     : mk_node_host_of(n, operate_deployment_of(o));
@@ -207,7 +212,7 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
     case mk_operate_Handover:
         return mk_group_hand_over(h->group, &o->u.handover, fault);
     case mk_operate_Access:
-        return operate_access(h, out, fault);
+        return operate_access(h, asker, out, fault);
     case mk_operate_Failures:
         return operate_failures(h, c, &o->u.failures, out, fault);
     case mk_operate_Evidence:
@@ -239,6 +244,7 @@ static unsigned operate_accept(struct mk_service *s, struct mk_conv *c, struct m
     struct mk_fault fault = {{0}};
     struct mk_operate o;
     unsigned close = 0;
+    const struct mk_peer asker = mk_asker_take(&first, c->link);
     int rv = mk_decode(&o, &mk_operate_type, first, &arena, &fault);
 
     c->cbs = &conv_cbs;
@@ -248,7 +254,7 @@ static unsigned operate_accept(struct mk_service *s, struct mk_conv *c, struct m
     } else {
         struct mk_buf out = {0};
 
-        rv = operate_dispatch(n, c, &o, &out, &fault);
+        rv = operate_dispatch(n, c, &asker, &o, &out, &fault);
         if (rv == 0)
             mk_outcome_put(&answer, 0, "", (struct mk_bytes){0}, 0, mk_buf_bytes(&out));
         else

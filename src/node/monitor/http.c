@@ -12,6 +12,7 @@
 #include "node/host/carry.h"
 #include "node/caps.h"
 #include "node/page.h"
+#include "node/status.h"
 
 #include <mosaik/http_guard.h>
 #include <mosaik/member.h>
@@ -61,7 +62,20 @@ static void http_page_not_found(struct mk_node *n, struct page *p)
     }
 }
 
-static void http_page_get(struct mk_node *n, struct mk_str path, struct mk_str target,
+/* Whoever is on this machine counts as the owner, but not whoever a proxy brings here. */
+static bool http_is_from_owner(const struct mk_node *n, const struct mk_http_message *m)
+{
+    static const char *const of_proxies[] = {"Via", "Forwarded", "X-Forwarded-For",
+                                             "X-Forwarded-Proto", "X-Real-IP"};
+
+    for (size_t i = 0; i < MK_COUNT(of_proxies); i++) {
+        if (mk_http_value(m, of_proxies[i]).p != NULL)
+            return false;
+    }
+    return n->http_is_loopback && mk_http_is_loopback(mk_http_value(m, "Host"));
+}
+
+static void http_page_get(struct mk_node *n, struct mk_str path, const struct mk_http_message *m,
                           struct page *p)
 {
     if (mk_str_is(path, "/livez")) {
@@ -73,8 +87,10 @@ static void http_page_get(struct mk_node *n, struct mk_str path, struct mk_str t
         mk_node_metrics(n, &p->body);
     } else if (mk_str_is(path, "/status")) {
         p->type = "application/json";
-        mk_node_status(n, &p->body);
-    } else if (!http_page_of_driver(n, target, p)) {
+        mk_json_write(
+            &p->body,
+            mk_node_status_for(n, http_is_from_owner(n, m) ? mk_network_peer(n->network) : NULL));
+    } else if (!http_page_of_driver(n, m->target, p)) {
         http_page_not_found(n, p);
     }
 }
@@ -118,7 +134,7 @@ static void http_page_asked(struct mk_http_server *s, struct mk_http_asked *a,
         http_page_send(a, &p);
     } else if (!mk_page_answer(n, a, m, path) &&
                (http_takes_any_host(path) || mk_http_admit(a, m))) {
-        http_page_get(n, path, m->target, &p);
+        http_page_get(n, path, m, &p);
         http_page_send(a, &p);
     }
     mk_buf_done(&p.body);
@@ -135,6 +151,7 @@ int mk_node_http_open(struct mk_node *n, const char *address, struct mk_fault *r
         address = loopback;
     }
     n->http = (struct mk_http_server){.asked = http_page_asked, .body_max = PAGE_REQUEST_BODY_MAX};
+    n->http_is_loopback = mk_http_is_loopback(mk_str_of(address));
     rv = mk_http_listen(n->env, &n->http, address, reterr);
     if (rv == 0)
         n->history = mk_page_history_open(n);

@@ -39,7 +39,7 @@ static json_int_t caps_integer(uint64_t n)
     return (json_int_t)mk_min(n, INT64_MAX);
 }
 
-/* Status and page ask for no ticket, so they must not tell who writes where reading needs one. */
+/* How much each key holds is the component's data, so it is left out where readers are gated. */
 static json_t *caps_holders_json(const struct mk_host *h, const struct mk_cap *cap)
 {
     const struct mk_holders holders =

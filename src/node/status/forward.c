@@ -2,7 +2,8 @@
  *
  * Anybody may ask, as for a node's own status. So only a member of a committee that runs here is
  * asked, only over a link that exists, and its answer is cut down to the components that the two
- * share: what else a node behind a firewall runs, and with whom it talks, stays there. */
+ * share: what else a node behind a firewall runs, and with whom it talks, stays there. That member
+ * has answered an insider, so the rest is cut down again to what the asker may know. */
 #include "node/node.h"
 #include "node/status.h"
 
@@ -15,6 +16,7 @@ struct forward {
     struct mk_list item; /* of node->forwards */
     struct mk_node *node;
     struct mk_conv *asker, *member; /* NULL: closed */
+    struct mk_peer asks_as;
 };
 
 static bool forward_shares(const struct mk_node *n, const struct mk_peer *peer,
@@ -66,7 +68,10 @@ static void forward_message(struct mk_conv *c, struct mk_bytes m)
     struct mk_buf json = {0};
 
     if (status != NULL) {
-        mk_json_write(&json, forward_excerpt(f->node, mk_link_peer(c->link), status));
+        json_t *excerpt = forward_excerpt(f->node, mk_link_peer(c->link), status);
+
+        mk_status_restrict(excerpt, f->node, &f->asks_as);
+        mk_json_write(&json, excerpt);
         (void)mk_conv_send(f->asker, mk_buf_bytes(&json)); /* else the asker sees the close */
     }
     mk_buf_done(&json);
@@ -98,6 +103,7 @@ static unsigned forward_accept(struct mk_service *s, struct mk_conv *c, struct m
                                char detail[MK_REASON_MAX])
 {
     struct mk_node *n = mk_container_of(s, struct mk_node, status_of);
+    const struct mk_peer asks_as = mk_asker_take(&first, c->link);
     struct mk_link *link = NULL;
     struct mk_peer peer;
     struct forward *f;
@@ -114,7 +120,7 @@ static unsigned forward_accept(struct mk_service *s, struct mk_conv *c, struct m
         return MK_CLOSE_NOT_READY;
     }
     f = mk_alloc(sizeof *f);
-    *f = (struct forward){.node = n, .asker = c};
+    *f = (struct forward){.node = n, .asker = c, .asks_as = asks_as};
     if (forward_count(n) == FORWARDS_MAX ||
         mk_conv_open(link, &f->member, "status",
                      MK_BYTES(first.p + sizeof peer.b, first.n - sizeof peer.b), &forward_cbs,

@@ -3,7 +3,7 @@
 #include "group/recovery/forced.h"
 #include "group/certificates/conflicts.h"
 #include "state/state.h"
-#include "node/network.h"
+#include "node/status.h"
 #include <internal/outcome.h>
 #include <internal/queries.h>
 #include <mosaik/conflict.h>
@@ -47,6 +47,13 @@ static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str a
     mk_discovery_want(n->discovery, &peer, host_port);
     mk_network_ask(n, "operate", mk_buf_bytes(&first), &peer, &answer, 1, timeout_ms);
     rv = operate_status_of(&answer, out, reterr);
+    /* Only now, because a member of release 0.7.0 needs no warrant, and takes none. */
+    if (rv == MK_EREFUSED && o->tag == mk_operate_Access && n->has_warrant) {
+        mk_asker_put(&first, n);
+        mk_buf_done(&answer.json);
+        mk_network_ask(n, "operate", mk_buf_bytes(&first), &peer, &answer, 1, timeout_ms);
+        rv = operate_status_of(&answer, out, reterr);
+    }
     link = mk_net_link(n->net, &peer);
     if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && link != NULL &&
         mk_link_protocols(link).newest < MK_PROTOCOL_RETIRE)

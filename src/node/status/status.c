@@ -483,9 +483,8 @@ static bool status_runs_own_program(struct mk_node *n)
     return found;
 }
 
-static json_t *status_of_node(void *node)
+static json_t *status_of_node(struct mk_node *n)
 {
-    struct mk_node *n = node;
     json_t *o = mk_network_json(n->network), *components = json_array(), *replicas = json_array();
     const struct mk_code code = mk_process_code();
     char build[MK_BUILD_ID_TEXT];
@@ -526,6 +525,19 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     mk_json_write(json, status_of_node(n));
 }
 
+json_t *mk_node_status_for(struct mk_node *n, const struct mk_peer *asker)
+{
+    json_t *o = status_of_node(n);
+
+    mk_status_restrict(o, n, asker);
+    return o;
+}
+
+static json_t *status_tell(void *arg, const struct mk_peer *asker)
+{
+    return mk_node_status_for(arg, asker);
+}
+
 static void status_retake(void *arg, const struct mk_link *from,
                           const struct mk_wire_tickets *tickets)
 {
@@ -555,6 +567,6 @@ void mk_status_serve(struct mk_node *n)
 {
     n->network->probe = status_probe;
     n->network->retake = status_retake;
-    n->network->tell = status_of_node;
+    n->network->tell = status_tell;
     n->network->tell_arg = n;
 }

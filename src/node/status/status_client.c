@@ -2,7 +2,11 @@
  *
  * All are dialed at once; each is asked as soon as there is a link to it, and the one deadline is
  * everybody's: a node that is silent does not hold up what the others said. */
+#include "node/status.h"
 #include "node/status/question.h"
+
+#include <internal/cleanup.h>
+#include <internal/levels.h>
 
 #include <string.h>
 
@@ -46,11 +50,16 @@ static const struct mk_conv_cbs answer_cbs = {.message = status_answer_message,
 bool mk_question_poll(struct mk_question *q, const char *proto, struct mk_bytes first)
 {
     struct mk_link *l = q->done || q->asked ? NULL : mk_net_link(q->network->net, &q->peer);
+    MK_AUTO_BUF(opening);
     int rv;
 
     if (l != NULL) {
         q->asked = true;
-        rv = mk_conv_open(l, &q->conv, proto, first, &answer_cbs, q);
+        mk_buf_put(&opening, first.p, first.n);
+        if ((strcmp(proto, "status") == 0 || strcmp(proto, MK_STATUS_OF) == 0) &&
+            mk_link_speaks(l, MK_PROTOCOL_PROBES))
+            mk_asker_put(&opening, q->network);
+        rv = mk_conv_open(l, &q->conv, proto, mk_buf_bytes(&opening), &answer_cbs, q);
         if (rv != 0)
             status_question_end(q, mk_fault(&q->answer->fault, rv, "%s", mk_strerror(rv)));
     }

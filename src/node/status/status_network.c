@@ -1,7 +1,6 @@
 /* status_network.c - what an agent says of itself, as one JSON object: its links, what it bound,
  * its streams, whom it refused and by which clause, what lags; and the protocol "status", by which
- * anybody may ask an agent that listens (reads are open: committees.md, and nothing here is
- * secret).
+ * anybody may ask an agent that listens. A stranger is not told who its clients are (withhold.c).
  *
  * The lists are as long as the program makes them, an answer is one message: each is cut to its
  * first entries, a producer's subscribers to those furthest behind, and `not_shown` counts the
@@ -400,14 +399,21 @@ json_t *mk_network_json(struct mk_network *n)
     return o;
 }
 
-static json_t *status_whole(struct mk_network *n)
+static json_t *status_for(struct mk_network *n, const struct mk_peer *asker)
 {
-    return n->tell != NULL ? n->tell(n->tell_arg) : mk_network_json(n);
+    json_t *o;
+
+    if (n->tell != NULL)
+        return n->tell(n->tell_arg, asker);
+    o = mk_network_json(n);
+    if (!mk_peer_eq(asker, &n->key.peer))
+        mk_status_withhold(o, asker);
+    return o;
 }
 
 void mk_network_status(struct mk_network *n, struct mk_buf *json)
 {
-    mk_json_write(json, status_whole(n));
+    mk_json_write(json, status_for(n, &n->key.peer));
 }
 
 /* --- the protocol ------------------------------------------------------------------------ */
@@ -432,9 +438,10 @@ static size_t status_size_of(const json_t *value)
 
 /* A node keeps some retired copies for ever, so after many rotations they would fill the message.
  * They are summarised, oldest first, until the status fits. */
-static void status_write_message(struct mk_buf *out, struct mk_network *n)
+static void status_write_message(struct mk_buf *out, struct mk_network *n,
+                                 const struct mk_peer *asker)
 {
-    json_t *status = status_whole(n), *components = json_object_get(status, "components");
+    json_t *status = status_for(n, asker), *components = json_object_get(status, "components");
     size_t size;
 
     mk_json_dump(out, status, JSON_COMPACT);
@@ -468,13 +475,14 @@ static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk
                               char detail[MK_REASON_MAX])
 {
     struct mk_network *n = mk_container_of(s, struct mk_network, status);
+    const struct mk_peer asker = mk_asker_take(&first, c->link);
     struct mk_buf json = {0};
     unsigned close = 0;
 
     if (n->probe != NULL)
         n->probe(n->tell_arg, first);
     c->cbs = &conv_cbs;
-    status_write_message(&json, n);
+    status_write_message(&json, n, &asker);
     if (mk_conv_send(c, mk_buf_bytes(&json)) != 0) {
         snprintf(detail, MK_REASON_MAX, "its status exceeds 1 MiB; run fewer components there");
         close = MK_CLOSE_TOO_LONG;
