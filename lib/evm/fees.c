@@ -71,15 +71,16 @@ bool evm_coin_is_ether(uint64_t chain_id)
     return false;
 }
 
-void evm_settings_complete(struct evm_settings *io, uint64_t chain_id)
+bool evm_settings_complete(struct evm_settings *io, uint64_t chain_id)
 {
     const bool limited = evm_coin_is_ether(chain_id) || io->max_gas_price_gwei != FEES_UNSET ||
                          io->max_fee_gwei != FEES_UNSET;
 
     if (io->max_gas_price_gwei == FEES_UNSET)
-        io->max_gas_price_gwei = limited ? FEES_GAS_PRICE_GWEI : UINT64_MAX;
+        io->max_gas_price_gwei = FEES_GAS_PRICE_GWEI;
     if (io->max_fee_gwei == FEES_UNSET)
-        io->max_fee_gwei = limited ? FEES_FEE_GWEI : UINT64_MAX;
+        io->max_fee_gwei = FEES_FEE_GWEI;
+    return limited;
 }
 
 static evm_wei fees_min(evm_wei a, evm_wei b)

@@ -22,8 +22,8 @@ MK_STRUCT_DECLARE(evm_settings, EVM_SETTINGS_TABLE)
                                     const char *account_file, struct mk_arena *a,
                                     struct mk_fault *reterr);
 /** Sets the limits that the file left out; call it before they are used. The defaults are amounts
- * of ether, so a chain with another coin has none unless the file sets one of the two. */
-void evm_settings_complete(struct evm_settings *io, uint64_t chain_id);
+ * of ether, so it returns false if the chain has another coin and the file sets neither. */
+bool evm_settings_complete(struct evm_settings *io, uint64_t chain_id);
 /** False also for a chain that this build does not know. */
 bool evm_coin_is_ether(uint64_t chain_id);
 

@@ -60,6 +60,7 @@ struct txmgr {
     struct evm_reservation own;
     bool contacted, identified; /* the node has answered; its chain is known */
     bool started, too_expensive, blocking;
+    bool has_limits; /* as evm_settings_complete() returns */
     int status;
     struct mk_fault why, noted, limit; /* limit: why it is too expensive */
     uint64_t pause_ns, finality_ns;

@@ -206,26 +206,19 @@ static void round_locate_journal(struct txmgr *x)
 {
     const char *file = x->request.account_file;
     const bool chosen = x->settings.journal.n > 0;
-    const char *folder = chosen ? mk_files_beside(&x->arena, file, x->settings.journal)
-                                : mk_arena_printf(&x->arena, "%s.journal", file);
+    const char *folder = chosen ? mk_files_beside(&x->round_arena, file, x->settings.journal)
+                                : mk_arena_printf(&x->round_arena, "%s.journal", file);
 
     x->journal.lock_path = file;
     if (chosen || evm_journal_fits_beside(file, folder))
         x->journal.path = mk_arena_printf(&x->arena, "%s/%" PRIu64 "-%s", folder, x->call.chain_id,
                                           MK_HEX(&x->account.address));
-    else
-        evm_txmgr_report(x, mk_fault(&x->why, 0,
-                                     "warning: no journal can be kept beside the account file, so "
-                                     "a restart may repeat a transaction; set `journal` in %s.toml",
-                                     file));
 }
 
 static int round_got_genesis(struct txmgr *x, json_t *block)
 {
     if (!evm_round_hash(&x->journal.genesis, block, "hash")) /* the node may have pruned it */
         x->journal.genesis = (struct mk_id){{0}};
-    if (x->request.account_file != NULL)
-        round_locate_journal(x);
     x->identified = true;
     return evm_round_start(x);
 }
@@ -255,6 +248,8 @@ int evm_round_start(struct txmgr *x)
         x->settings.max_gas_price_gwei = x->settings.max_fee_gwei = UINT64_MAX;
     if (!x->identified)
         return evm_txmgr_ask(x, "eth_chainId", NULL, round_got_chain);
-    evm_settings_complete(&x->settings, x->call.chain_id);
+    if (x->request.account_file != NULL && x->journal.path == NULL)
+        round_locate_journal(x);
+    x->has_limits = evm_settings_complete(&x->settings, x->call.chain_id);
     return evm_txmgr_ask(x, "eth_getBlockByNumber", json_pack("[sb]", "latest", 0), round_got_head);
 }

@@ -298,7 +298,20 @@ static int submit_got_pending(struct txmgr *x, json_t *result)
 
 int evm_submit_new(struct txmgr *x)
 {
+    const char *file = x->request.account_file;
+
     x->entry = NULL;
+    if (evm_txmgr_sends(x) && file != NULL && x->journal.path == NULL)
+        return mk_fault(&x->why, MK_EINVALID,
+                        "no journal can be kept beside %s, so a restart could pay twice; use a "
+                        "regular account file, and if its folder is read-only, set `journal` in "
+                        "%s.toml",
+                        file, file);
+    if (evm_txmgr_sends(x) && !x->has_limits)
+        return mk_fault(&x->why, MK_EINVALID,
+                        "chain %" PRIu64 " has no default fee limits; set max_gas_price_gwei and "
+                        "max_fee_gwei in %s.toml",
+                        x->call.chain_id, file != NULL ? file : "ACCOUNT");
     if (mk_wall_ms(x->env) >= evm_submit_expiry_ms(x))
         return mk_fault(&x->why, MK_EREFUSED, "the transaction expired before it could be sent");
     return evm_txmgr_ask(x, "eth_getTransactionCount",

@@ -30,7 +30,7 @@ struct purchase {
     uint64_t amount, lifetime_ms;
     struct mk_id module_id;
     struct compute_purchase_record record;
-    const char *path, *lock_path; /* NULL: nothing is stored */
+    const char *path, *lock_path; /* NULL: it was not opened */
     int lock;
     uint64_t held; /* by the payment, if that was read */
     bool over;     /* nothing is left to resume */
@@ -49,8 +49,6 @@ static int purchase_store(struct purchase *x, struct mk_fault *reterr)
 {
     struct compute_payer *p = x->payer;
 
-    if (x->path == NULL)
-        return 0;
     return mk_files_write(p->loop, x->path, 0,
                           mk_encode_in(&p->arena, &compute_purchase_record_type, &x->record),
                           reterr);
@@ -100,7 +98,7 @@ static int purchase_take_slot(struct purchase *x, const char *folder, const stru
     return rv;
 }
 
-/* Waits for an equal call that is running. Without a record it could pay twice, so it needs one. */
+/* Waits for an equal call that is running. */
 static int purchase_open_once(struct purchase *x, const char *journal, const struct mk_id *name)
 {
     struct compute_payer *p = x->payer;
@@ -125,6 +123,7 @@ static int purchase_open(struct purchase *x, struct mk_buf arguments)
     const struct mk_id rail = compute_payment_id(&p->rail, 0);
     const char *account = p->rail.account_file, *folder;
     struct evm_settings settings;
+    struct mk_fault why;
     struct mk_id name;
     int rv = evm_settings_load(p->loop, &settings, account, &p->arena, &p->fault);
 
@@ -146,12 +145,11 @@ static int purchase_open(struct purchase *x, struct mk_buf arguments)
                         PURCHASE_SLOTS);
     if (rv == 0)
         return purchase_load(x);
-    /* An account file may be mounted read-only. */
-    purchase_note(
-        x, mk_arena_printf(&p->arena,
-                           "warning: this payment cannot be resumed if it is interrupted: %s",
-                           p->fault.text));
-    return purchase_begin(x);
+    why = p->fault;
+    return mk_fault_from(&p->fault, rv, &why,
+                         "%s; without a record a repeat could pay twice, so set `journal` in "
+                         "%s.toml to a writable folder",
+                         why.text, account);
 }
 
 static int purchase_close(struct purchase *x, int rv)

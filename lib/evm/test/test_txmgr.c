@@ -367,17 +367,35 @@ static void test_nothing_is_sent_above_a_limit(void **state)
     assert_true(bed.highest == GWEI(250));
 }
 
-static void test_another_coin_has_only_the_limits_that_are_set(void **state)
+static void test_another_coin_needs_stated_limits(void **state)
 {
     (void)state;
     bed.cheap_coin = true;
+    assert_int_equal(pay(payment(1)), MK_EINVALID);
+    assert_non_null(strstr(bed.fault.text, "max_fee_gwei in /a.toml"));
     bed.base = GWEI(5000);
-    assert_int_equal(pay(payment(1)), 0);
     write_file("/a.toml", "max_gas_price_gwei = 100\n");
     assert_int_equal(pay(payment(2)), MK_ELIMIT);
     write_file("/a.toml", "max_gas_price_gwei = 20000\n");
     assert_int_equal(pay(payment(2)), MK_ELIMIT);
     assert_non_null(strstr(bed.fault.text, "max_fee_gwei in /a.toml"));
+    assert_int_equal(bed.sends, 0);
+    write_file("/a.toml", "max_gas_price_gwei = 20000\nmax_fee_gwei = 1000000000\n");
+    assert_int_equal(pay(payment(2)), 0);
+}
+
+static void test_nothing_is_sent_without_a_journal(void **state)
+{
+    struct evm_request r = payment(1);
+
+    (void)state;
+    r.account_file = "/dev/fd/999"; /* a pipe; root could write to a read-only folder */
+    assert_int_equal(pay(r), MK_EINVALID);
+    assert_non_null(strstr(bed.fault.text, "set `journal`"));
+    assert_int_equal(bed.sends, 0);
+    write_file("/dev/fd/999.toml", "journal = \"/elsewhere\"\n");
+    assert_int_equal(pay(r), 0);
+    assert_int_equal(paid(1), 1);
 }
 
 static void test_a_stuck_transaction_is_raised_within_bounds(void **state)
@@ -481,7 +499,8 @@ int main(void)
         CASE(test_a_crash_at_any_call_pays_once),
         cmocka_unit_test(test_seeded_faults_neither_lose_nor_repeat_a_payment),
         CASE(test_nothing_is_sent_above_a_limit),
-        CASE(test_another_coin_has_only_the_limits_that_are_set),
+        CASE(test_another_coin_needs_stated_limits),
+        CASE(test_nothing_is_sent_without_a_journal),
         CASE(test_a_stuck_transaction_is_raised_within_bounds),
         CASE(test_requests_of_one_name_share_a_nonce),
         CASE(test_a_missing_receipt_is_not_a_lost_nonce),

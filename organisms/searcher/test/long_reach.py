@@ -58,7 +58,7 @@ def shuffled(m):
 def two_chains(m):
     """one bot lands on two chains, and keeps books for each"""
     with Market() as second:
-        second.open(name='second', chain_id=31338)
+        second.open(name='second', chain_id=1337)
         bot = m.alpha.sibling()
         other = second.new('other', '--beside', str(bot.dir))
         status, _, err = run(*other.words[:-1], str(other.dir) + '-again')
