@@ -291,6 +291,12 @@ static void machine_free(struct mk_machine *machine)
     society_machine_free(machine);
 }
 
+static void machine_revised(struct mk_machine *machine, struct mk_apply *a)
+{
+    if (machine->revision == 1)
+        market_list_all(machine, a);
+}
+
 int market_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {.name = "market",
@@ -302,9 +308,9 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
                                               .restore = machine_restore,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = 1,
+                                              .revision = 2,
                                               .baseline = 1,
-                                              .revised = market_list_all,
+                                              .revised = machine_revised,
                                               .caps = machine_caps};
     struct span_rules rules = {
         .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},

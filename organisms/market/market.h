@@ -47,16 +47,16 @@ MK_STRUCT_DECLARE(market_tier, MARKET_TIER_TABLE)
 MK_SEQ_DECLARE(market_tiers, market_tier) /* floors and prices ascend */
 MK_OPTION_DECLARE(market_opt_tiers, market_tiers)
 
-#define MARKET_TABLE(F, S)                                                        \
-    F(S, span_frame, frame) /* its member `ranks` is a reputation */              \
-    F(S, market_clearing, clearing)                                               \
-    F(S, mk_bool, sealed)                                                         \
-    F(S, coa_ms, opening)                                                         \
-    F(S, coa_ms, settling)                                                        \
-    F(S, mk_u64, valid_ms) /* of a card */                                        \
-    F(S, coa_ms, bench)                                                           \
-    F(S, coa_microusd, bound)     /* of a pair of givers to a fund */             \
-    F(S, market_peers, payees)    /* whose payers get a card; empty: anybody's */ \
+#define MARKET_TABLE(F, S)                                            \
+    F(S, span_frame, frame) /* its member `ranks` is a reputation */  \
+    F(S, market_clearing, clearing)                                   \
+    F(S, mk_bool, sealed)                                             \
+    F(S, coa_ms, opening)                                             \
+    F(S, coa_ms, settling)                                            \
+    F(S, mk_u64, valid_ms) /* of a card */                            \
+    F(S, coa_ms, bench)                                               \
+    F(S, coa_microusd, bound)     /* of a pair of givers to a fund */ \
+    F(S, market_peers, payees)    /* whose payers get a card */       \
     F(S, market_opt_tiers, tiers) /* by the scores of the member `ranks`; added later */
 MK_STRUCT_DECLARE(market, MARKET_TABLE)
 

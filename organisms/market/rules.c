@@ -256,7 +256,9 @@ static void rules_paid(struct market_machine *m, struct mk_apply *a, const struc
     society_publish(
         a, MARKET_ROUNDS,
         &(struct market_event){0, debt->lot, {market_step_Settled, .u.settled = settled}});
-    if (payees->n == 0 || mk_peer_among(&debt->payee, payees->v, payees->n))
+    /* If any payee counted, a key could earn its card by paying another key of its owner. */
+    if (mk_peer_among(&debt->payee, payees->v, payees->n) ||
+        (payees->n == 0 && m->base.machine.revision < 2))
         society_map_set(&m->cards, a, &debt->payer, &card);
     m->progress.settled++;
     coa_table_remove(&m->debts, debt);

@@ -60,7 +60,8 @@ static void market_use(struct run *r, unsigned n)
         run_must(r, market_send(r, poster,
                                 (struct market_command){market_command_Settle,
                                                         .u.settle = {lots[i], winner->peer}}));
-    run_expect(r, run_get(r, MARKET_SETTLEMENTS, &winner->peer) != NULL, "a payer has no card");
+    run_expect(r, run_get(r, MARKET_SETTLEMENTS, &winner->peer) == NULL,
+               "a market without payees gave a card");
 }
 
 /* A lot that nobody bids on, and an envelope that is never opened. */

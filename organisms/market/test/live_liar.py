@@ -24,7 +24,7 @@ def sell(up, units):
     """A cleared lot with one winner. A slow machine gets longer lots."""
     for seconds in (1, 4, 16):
         status, out, _ = run('market', 'post', up.file, '--for', f'{seconds}s', '--units', str(units),
-                             '--reserve', '0.01', '--key', up.key, '--json', *WAIT)
+                             '--reserve', '0.01', '--key', up.seller, '--json', *WAIT)
         lot = status == 0 and json.loads(out)['lot']
         if lot and run('market', 'bid', up.file, '--lot', lot, '--entries', '1:0.04', '--key', up.buyer, *WAIT)[0] == 0:
             return ask('market', 'records', up.file, '--lot', lot, *WAIT)
@@ -53,7 +53,7 @@ def caught(up):
     verdicts = [json.loads(line) for line in ran.stdout.splitlines()]
     assert ran.returncode == 1 and [v['lot'] for v in verdicts if v['verdict'] != 'ok'] == [record['lot']], ran
     ask('market', 'settle', up.file, '--lot', record['lot'], '--with', record['cleared']['awards'][0]['peer'],
-        '--key', up.key, *WAIT)
+        '--key', up.seller, *WAIT)
     ran, rounds, cards = until(lambda: (found := audit(up))[2]['index'] and found, 'the card')
     assert ran.returncode == 1 and rounds['verdict'] == cards['verdict'] == 'false', ran
     events = checked('stream', 'tail', up.file, 'rounds', '--oldest', '-n', str(rounds['index']), '--json', *WAIT)
@@ -62,7 +62,9 @@ def caught(up):
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-    with Running(folder, write(folder, 'm.toml', checked('services', 'market', '--example') + 'sealed = false\n')) as market:
+    payee = ask('key', 'new', folder + '/seller.key')['peer']
+    with Running(folder, write(folder, 'm.toml', checked('services', 'market', '--example') + f'sealed = false\npayees = ["{payee}"]\n')) as market:
+        market.seller = folder + '/seller.key'
         market.wait_for_clocks()
         market.buyer = folder + '/buyer.key'
         checked('key', 'new', market.buyer)

@@ -77,7 +77,7 @@ static void sell(const struct mk_key *by, const struct mk_key *to)
     bed_pass(b, BIDDING_MS);
 }
 
-static void test_a_sealed_lot_from_post_to_card(void **state) /* 22, 24 */
+static void test_a_sealed_lot_from_post_to_settlement(void **state) /* 22, 24, 27 */
 {
     const struct market_awards *awards;
 
@@ -104,7 +104,7 @@ static void test_a_sealed_lot_from_post_to_card(void **state) /* 22, 24 */
     bed_done(b, send(&seller, Settle, settle, lot, ann.peer));
     bed_pass(b, HOUR_MS);
     assert_int_equal(last(market_step_Settled)->u.settled.amount, 30);
-    assert_true(has_card(&ann) && !has_card(&seller));
+    assert_false(has_card(&ann) || has_card(&seller)); /* it has no payees */
 }
 
 static void test_an_unopened_envelope_benches(void **state) /* 23 */
@@ -217,7 +217,7 @@ static void test_a_pool_pays_by_the_first_ranks_after_it_closed(void **state)
     bed_done(b, send(&ann, Settle, settle, lot, seller.peer));
     assert_int_equal(last(market_step_Settled)->u.settled.amount, 100);
     bed_done(b, send(&seller, Settle, settle, lot, bob.peer));
-    assert_true(has_card(&bob));
+    assert_true(mk_peer_eq(&last(market_step_Settled)->u.settled.payer, &bob.peer));
 }
 
 static void test_a_pool_without_ranks_treats_all_alike(void **state)
@@ -542,6 +542,18 @@ static void test_a_nonce_with_other_terms_is_refused(void **state)
     assert_int_equal(bed_length(b, MARKET_ROUNDS), 4);
 }
 
+static void test_revision_2_ends_cards_without_payees(void **state)
+{
+    (void)state;
+    bed_start_unrevised(b, &market_service, "sealed = false");
+    sell(&seller, &ann);
+    bed_done(b, send(&seller, Settle, settle, lot, ann.peer));
+    bed_revise(b);
+    sell(&seller, &bob);
+    bed_done(b, send(&seller, Settle, settle, lot, bob.peer));
+    assert_true(has_card(&ann) && !has_card(&bob));
+}
+
 static void test_revision_1_lists_what_is_under_way(void **state)
 {
     (void)state;
@@ -570,7 +582,7 @@ static void test_an_idle_market_takes_a_lot_of_30_days(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_sealed_lot_from_post_to_card, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_sealed_lot_from_post_to_settlement, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_unopened_envelope_benches, setup, teardown),
         cmocka_unit_test_setup_teardown(test_unpaid_benches_and_contested_does_not, setup,
                                         teardown),
@@ -599,6 +611,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_withdrawn_lot_benches_nobody, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_nonce_with_other_terms_is_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_revision_2_ends_cards_without_payees, setup, teardown),
         cmocka_unit_test_setup_teardown(test_revision_1_lists_what_is_under_way, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_idle_market_takes_a_lot_of_30_days, setup,
                                         teardown),

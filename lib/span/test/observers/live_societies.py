@@ -17,7 +17,7 @@ from live_bed import ask, checked, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, Malformed, Refused, id_of, new_key
+from mosaik import Agent, Malformed, Refused, id_of, new_key, peer_of
 from mosaik.board import Board
 from mosaik.market import Market
 from mosaik.reputation import Reputation
@@ -25,6 +25,7 @@ from mosaik.swarm import Swarm
 from mosaik.voice import Voice
 
 WAIT = ('--timeout', str(int(PATIENCE) // 2))
+SELLER = new_key()
 WINDOWS = (1.5, 4, 12, 30)  # seconds; a deadline that a slow machine missed is tried again, longer
 
 
@@ -71,7 +72,7 @@ def auction(up, seller, buyer, seconds):
 
 def trade(up, stack):
     """a sealed auction; its settlement opens the gate MarketSettlement"""
-    seller, buyer = (Market(stack.enter_context(Agent()).bind_file(up.file, 'market'), PATIENCE) for _ in range(2))
+    seller, buyer = (Market(stack.enter_context(Agent(key=key)).bind_file(up.file, 'market'), PATIENCE) for key in (SELLER, new_key()))
     past = int(time.time() * 1000) - 1  # but after the clock of this idle market
     assert 'closes:' in refusal(lambda: seller.post(closes=past))
     assert 'closes:' in run('market', 'post', up.file, 'market', '--closes', str(past), '--key', up.key, *WAIT)[2]
@@ -93,7 +94,7 @@ def withdrawals(up, stack):
     """lots of 30 days, by date and by nonce; poster and operator withdraw them"""
     def market(verb, *words):
         return 'market', verb, up.file, 'market', *words, '--key', up.key, *WAIT
-    seller, buyer = (Market(stack.enter_context(Agent()).bind_file(up.file, 'market'), PATIENCE) for _ in range(2))
+    seller, buyer = (Market(stack.enter_context(Agent(key=key)).bind_file(up.file, 'market'), PATIENCE) for key in (SELLER, new_key()))
     lot = seller.post(30 * 86400, nonce=7)
     assert seller.post(30 * 86400, nonce=7) == lot and 'nonce:' in refusal(lambda: seller.post(3600, nonce=7))
     bid = buyer.bid(lot, [(1, 40_000)])
@@ -195,7 +196,7 @@ def files(folder):
 
     def clause(kind, name, more=''):
         return f'{{ require = "{kind}", organism = "{ask("stable-id", name)["stable_id"]}"{more} }}'
-    return [one('board', 'board', 'lease = "15s"'), one('market', 'market', 'opening = "2s"\nbench = 0'),
+    return [one('board', 'board', 'lease = "15s"'), one('market', 'market', f'opening = "2s"\nbench = 0\npayees = ["{peer_of(SELLER)}"]'),
             one('reputation', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1\nvalid = "4s"'),
             one('lenient', 'reputation', 'enrol = "open"\nwindow = 1\nleast = 1'),
             one('swarm', 'swarm', 'enrol = "open"'),
