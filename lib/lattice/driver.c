@@ -186,10 +186,10 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     lattice_keepalive(mk_host_network(h), &d->clock);
     if (d->seat_path != NULL)
         rv = lattice_seat_read(d->loop, &d->seat, d->seat_path, d->machine->rules->name, reterr);
+    if (rv == 0 && d->machine->rules->n_stages > 0 && mk_host_bond(h) == NULL)
+        mk_host_report_health(h, lattice_health); /* `start` may replace it */
     if (rv == 0 && d->ops->start != NULL)
         rv = d->ops->start(d, reterr);
-    if (rv == 0 && d->machine->rules->n_stages > 0 && mk_host_bond(h) == NULL)
-        mk_host_report_health(h, lattice_health);
     if (rv == 0)
         lattice_wake(d);
     return rv;

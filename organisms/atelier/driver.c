@@ -3,7 +3,10 @@
 #include "atelier/executor.h"
 #include "atelier/internal.h"
 
+#include <internal/findings.h>
+#include <mosaik/address.h>
 #include <mosaik/files.h>
+#include <mosaik/http_guard.h>
 
 #include <inttypes.h>
 
@@ -81,6 +84,19 @@ static void driver_step(struct lattice_driver *base)
         atelier_executor_start(x, &l);
 }
 
+static void driver_health_without_chain(const struct mk_driver *driver, struct mk_findings *f)
+{
+    mk_findings_add(f, MK_SEVERITY_PROBLEM, "no-chain",
+                    "each owner sets `rpc_url` in atelier's settings, and restarts the node",
+                    "its blocks fit no chain, since no node of one checks them");
+    lattice_health(driver, f);
+}
+
+static bool driver_is_trial(struct lattice_driver *base)
+{
+    return mk_http_is_loopback(mk_network_address(mk_host_network(base->host), &base->arena));
+}
+
 static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
 {
     struct atelier_driver *d = DRIVER_OF(base);
@@ -88,8 +104,8 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
     int rv;
 
     x->loop = base->loop;
-    if (x->rpc_url == NULL)
-        mk_host_log(base->host, "without the setting `rpc_url`, its blocks fit no chain");
+    if (x->rpc_url == NULL && !driver_is_trial(base))
+        mk_host_report_health(base->host, driver_health_without_chain);
     if (x->beacon != NULL) {
         if (x->rpc_url == NULL)
             return mk_fault(reterr, MK_EINVALID, "`beacon_url` needs the setting rpc_url");

@@ -9,7 +9,8 @@ import os
 import shutil
 from pathlib import Path
 
-from frame import ROOT, facts, free_port, main, refused, run, write
+from frame import PATIENCE, ROOT, facts, free_port, main, refused, run, write
+from node_bed import Node, toml_lines
 
 
 def said(line):
@@ -100,4 +101,16 @@ def wrong_settings(folder):
         assert status == 2 and part in lines[-1], (component, status, lines)
 
 
-main(grammar, wrong_lines, secrets, new_organism, wrong_settings)
+def atelier_without_chain(folder):
+    """doctor fails for an atelier without rpc_url, unless it is a trial on loopback"""
+    for host in '0.0.0.0', '127.0.0.1':  # it only says so, and listens on loopback
+        node = Node(folder, host)
+        node.keys['advertise'] = node.listen.replace('127.0.0.1', host)
+        file = write(node.folder, 'a.toml', toml_lines(committee=[node.contact]) + run('services', 'atelier', '--example')[1])
+        with node.running([file], '--found'):
+            facts('committee', file, '--wait', '--timeout', int(PATIENCE))
+            status, out, _ = run('doctor', node.file)
+        assert (status == 1 and 'fit no chain' in out) == (host == '0.0.0.0'), out
+
+
+main(grammar, wrong_lines, secrets, new_organism, wrong_settings, atelier_without_chain)
