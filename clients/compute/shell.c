@@ -175,7 +175,7 @@ static const struct coa_command commands[] = {
     {"compute shuffle",
      "COALITION [--stay DURATION] [--workload TOML] [--for DURATION] [-o DIR] [--within DURATION] "
      "[--from URL] [--wait DURATION] [--settlement HEX] [--max-price USD] [--on-rail NAME] "
-     "[--avoid PROVIDER...]",
+     "[--avoid PROVIDER...] [--trust-provider]",
      "Rent a machine anonymously, or give cover to those who do.\n"
      "It joins the module's zipnet. With --workload it rents through that, under a new key, and "
      "writes the files for ssh. Logging in and paying can still identify you.",

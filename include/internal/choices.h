@@ -14,8 +14,10 @@
 struct coa_chooser {
     const struct coa_notes *notes;
     const struct mk_acl_composition *acl;
-    bool can_refuse_hosts; /* see coa_service */
-    bool is_issuer;        /* its writers get tickets, and it has no readers */
+    bool can_refuse_hosts;                      /* see coa_service */
+    bool is_issuer;                             /* its writers get tickets, and it has no readers */
+    struct coa_warnings warnings;               /* of its file */
+    const struct coa_module_config *randomness; /* NULL: it is another component */
 };
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f);
 /** f must ship it. */
@@ -38,7 +40,9 @@ bool coa_choices_are_local(const struct coa_chooser *c, const char *listen);
                                           struct mk_fault *reterr);
 [[nodiscard]] int coa_choices_check_writers(const struct coa_chooser *c, struct mk_fault *reterr);
 [[nodiscard]] int coa_choices_check_readers(const struct coa_chooser *c, struct mk_fault *reterr);
-/** All three, before a committee is founded; a local one needs only its trust. reterr begins with
+/** The same for TDX pins that admit other programs, and for the examples' sources of Randomness. */
+[[nodiscard]] int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *reterr);
+/** All four, before a committee is founded; a local one needs only its trust. reterr begins with
  * `name`. */
 [[nodiscard]] int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name,
                                         const char *listen, struct mk_fault *reterr);

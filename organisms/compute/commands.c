@@ -62,12 +62,15 @@ static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, co
     if (status == 0)
         status =
             coa_tool_fail(t, compute_workload_read(io, path, bytes, &t->arena, &fault), &fault);
-    if (status == 0 && compute_asks_tdx(&io->workload) && !io->registers.some)
-        coa_tool_note(t,
-                      "warning: %s: " MK_PHRASE_UNPINNED
-                      ", so the provider chooses what runs and can log in; "
-                      "pin mr_td, rtmr1 and rtmr2 of `coalition image measure`",
-                      path);
+    /* Whoever names a grant has made the choice when requesting it. */
+    if (status == 0 && compute_asks_tdx(&io->workload) && !io->registers.some &&
+        !coa_tool_has(t, "--trust-provider") && !coa_tool_has(t, "--grant"))
+        return coa_tool_misuse(
+            t,
+            "%s: " MK_PHRASE_UNPINNED
+            ", so the provider chooses what runs and can log in; pin mr_td, "
+            "rtmr1 and rtmr2 of `coalition image measure`, or add --trust-provider",
+            path);
     return status;
 }
 

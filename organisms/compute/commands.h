@@ -51,6 +51,7 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
     "--workload: An organism file whose [content] has the type \"workload\"",                   \
         "--for: How long the machine is rented, such as 90s or 1h",                             \
         "--wait: How long the request stays open (default: 30s)",                               \
+        "--trust-provider: Accept a TDX workload that does not pin rtmr1 and rtmr2",            \
         "--settlement: The id of a payment made elsewhere",                                     \
         "--max-price: Accept only providers that ask at most these dollars for the whole time", \
         "--on-rail: Accept only providers on this rail, as their cards name it",                \
@@ -63,7 +64,7 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
         "--any-record: Also accept providers whose earlier grants to this key delivered nothing"
 #define COMPUTE_NEEDS_USAGE                                         \
     " [--rail FILE] [--pay USD] [--max-price USD] [--on-rail NAME]" \
-    " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
+    " [--scheme NAME...] [--avoid PROVIDER...] [--any-record] [--trust-provider]"
 
 /** Answers the challenge to the client's key with a quote of this machine. Returns 0 or MK_E... */
 int compute_tool_prove(struct coa_tool *t, const struct compute_client *c, struct mk_fault *reterr);

@@ -252,17 +252,15 @@ static int driver_load_key(struct driver *d, struct mk_host *h, size_t i, struct
     return rv;
 }
 
-/* The examples run without a secret file, on the keys whose seeds are the numbers 1 and 2. */
-static void driver_try_example_keys(struct driver *d, struct mk_host *h, size_t i)
+/* The examples run without a secret file, on the keys whose seeds are the numbers 1 and 2.
+ * coa_choices_check_content() keeps them on loopback. */
+static void driver_try_example_keys(struct driver *d, size_t i)
 {
     for (uint8_t n = 1; n <= DRIVER_EXAMPLE_KEYS && !d->supplies[i].active; n++) {
         struct mk_key provider;
 
         mk_key_from_seed(&provider, (const uint8_t[32]){[31] = n});
-        if (!driver_take_key(d, i, &provider))
-            continue;
-        d->predictable = true;
-        mk_host_log(h, "source %zu has an example's key: anybody can predict its values", i);
+        d->predictable |= driver_take_key(d, i, &provider);
     }
 }
 
@@ -294,7 +292,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
         else if (d->supplies[i].mirror != NULL)
             rv = randomness_mirror_start(d->supplies[i].mirror, h, reterr);
         else
-            driver_try_example_keys(d, h, i);
+            driver_try_example_keys(d, i);
     }
     return rv;
 }

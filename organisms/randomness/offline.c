@@ -2,8 +2,6 @@
 #include "randomness/internal.h"
 #include "web/text.h"
 
-#include <mosaik/pins.h>
-
 #include <inttypes.h>
 
 static int offline_chain(struct coa_tool *t, struct randomness_chain *ret,
@@ -151,8 +149,6 @@ static int offline_enclave_params(struct coa_tool *t, struct mk_buf *out)
         status = coa_tool_value(t, "--rtmr1", 0, &mk_opt_b48_type, &enclave.measurements.rtmr1);
     if (status == 0)
         status = coa_tool_value(t, "--rtmr2", 0, &mk_opt_b48_type, &enclave.measurements.rtmr2);
-    if (status == 0 && mk_measurements_unpinned(&enclave.measurements) != NULL)
-        coa_tool_note(t, "warning: %s", mk_measurements_unpinned(&enclave.measurements));
     if (status == 0 && root != NULL)
         status = coa_tool_read(t, root, false, &enclave.root);
     if (status == 0)

@@ -1,6 +1,7 @@
 /* choices.c - see internal/choices.h. */
 #include <internal/choices.h>
 
+#include <coalition/modules.h>
 #include <coalition/service.h>
 #include <internal/access.h>
 #include <internal/cleanup.h>
@@ -8,22 +9,29 @@
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
 
+#include <string.h>
+
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f)
 {
     /* Only an author's organism is known by its layouts alone. */
     return (struct coa_chooser){&f->notes, &f->config.acl,
-                                f->service == NULL || f->service->can_refuse_hosts};
+                                f->service == NULL || f->service->can_refuse_hosts,
+                                .warnings = f->warnings};
 }
 
 struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f,
                                          enum coa_module_kind kind)
 {
-    return (struct coa_chooser){&f->modules[kind], &coa_module_body(&f->config, kind)->acl};
+    const struct coa_module_config *module = coa_module_body(&f->config, kind);
+
+    return (struct coa_chooser){&f->modules[kind], &module->acl, .warnings = f->warnings,
+                                .randomness = kind == COA_RANDOMNESS ? module : NULL};
 }
 
 struct coa_chooser coa_chooser_of_issuer(const struct coa_coalition_file *f)
 {
-    return (struct coa_chooser){&f->issuer, &f->config.ticket_issuer->acl, .is_issuer = true};
+    return (struct coa_chooser){&f->issuer, &f->config.ticket_issuer->acl, .is_issuer = true,
+                                .warnings = f->warnings};
 }
 
 /* --- trust ------------------------------------------------------------------------------------ */
@@ -184,6 +192,48 @@ int coa_choices_check_readers(const struct coa_chooser *c, struct mk_fault *rete
                     "\"read\"");
 }
 
+/* --- content ---------------------------------------------------------------------------------- */
+
+/* The VRF keys of the seeds 1 and 2, for which the driver of Randomness supplies values unasked. */
+static bool choices_is_example_source(const struct coa_source *s)
+{
+    struct mk_id key;
+
+    if (!mk_str_is(s->scheme, "vrf") || s->params.n != sizeof key.b)
+        return false;
+    memcpy(key.b, s->params.p, sizeof key.b);
+    return strcmp(MK_HEX(&key),
+                  "14e80d8043eb33c3cbf0c32999286511367d6e3a5b91fef2e0bd49431e510696") == 0 ||
+           strcmp(MK_HEX(&key),
+                  "7ccde00ea5971fb3bd2cae8c421a8e5a84989000b1aaba388d948d530e94bb42") == 0;
+}
+
+int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *reterr)
+{
+    MK_AUTO_ARENA(arena);
+    struct coa_randomness_content content;
+
+    for (size_t i = 0; i < c->warnings.n; i++) {
+        if (coa_warning_is_unpinned(&c->warnings, i))
+            return mk_fault(
+                reterr, MK_EINVALID,
+                "a machine's owner could run any program under its TDX pins; pin mr_td, "
+                "rtmr1 and rtmr2, or state partial_pins = true");
+    }
+    if (c->randomness == NULL)
+        return 0;
+    MK_TRY(mk_decode(&content, coa_module_content_type(COA_RANDOMNESS), c->randomness->content,
+                     &arena, reterr));
+    for (size_t i = 0; i < content.sources.n; i++) {
+        if (choices_is_example_source(&content.sources.v[i]))
+            return mk_fault(reterr, MK_EINVALID,
+                            "anybody could predict source %zu, which has an example's key; make "
+                            "your own with `coalition randomness source`",
+                            i);
+    }
+    return 0;
+}
+
 int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const char *listen,
                           struct mk_fault *reterr)
 {
@@ -193,7 +243,8 @@ int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const
     /* An issuer's signers need a majority under either trust, and have no history to split. */
     if ((c->is_issuer || coa_choices_check_trust(&c->notes->choices, &t, &why) == 0) &&
         (coa_choices_are_local(c, listen) ||
-         (coa_choices_check_writers(c, &why) == 0 && coa_choices_check_readers(c, &why) == 0)))
+         (coa_choices_check_writers(c, &why) == 0 && coa_choices_check_readers(c, &why) == 0 &&
+          coa_choices_check_content(c, &why) == 0)))
         return 0;
     return mk_fault_from(reterr, MK_EINVALID, &why, "%.*s: %s (docs/reference/files.md#choices)",
                          (int)name.n, name.p, why.text);

@@ -218,6 +218,7 @@ static const struct field top_fields[] = {
     MODULE(COA_RANDOMNESS, "randomness"),
     {"ticket_issuer", coalition_read_issuer, offsetof(struct coalition_input, issuer), false},
     {"publish", coa_read_publish, offsetof(struct coalition_input, publish), false},
+    {"partial_pins", coa_read_partial_pins, 0, false},
     {"spent_names", coalition_read_names, offsetof(struct coalition_input, spent_names), false},
 };
 

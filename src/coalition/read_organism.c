@@ -14,6 +14,7 @@
 #include "coalition/neutral.h"
 #include "coalition/published.h"
 #include "coalition/referenced.h"
+#include "coalition/unpinned.h"
 
 #include <internal/access.h>
 #include <internal/calls.h>
@@ -446,6 +447,7 @@ static const struct field organism_top_fields[] = {
     {"peers", coa_read_contacts, offsetof(struct organism_input, peers), false},
     NOTES_FIELDS(struct organism_input),
     PUBLIC_FIELD(struct organism_input),
+    {"partial_pins", coa_read_partial_pins, 0, false},
     {"life", coa_read_ignore, 0, false}, /* read by the process that runs an agent */
 };
 

@@ -72,16 +72,19 @@ static struct coa_warnings reader_give_warnings(struct reader *r)
     const size_t n = r->warnings.n / sizeof *all;
     struct mk_str *lines;
     bool *is_unpinned;
+    size_t kept = 0;
 
     if (n == 0)
         return (struct coa_warnings){0};
     lines = mk_arena_take(r->arena, n * sizeof *lines);
     is_unpinned = mk_arena_take(r->arena, n * sizeof *is_unpinned);
     for (size_t i = 0; i < n; i++) {
-        lines[i] = all[i].line;
-        is_unpinned[i] = all[i].is_unpinned;
+        if (all[i].is_unpinned && r->accepts_partial_pins)
+            continue;
+        lines[kept] = all[i].line;
+        is_unpinned[kept++] = all[i].is_unpinned;
     }
-    return (struct coa_warnings){lines, n, is_unpinned};
+    return (struct coa_warnings){lines, kept, is_unpinned};
 }
 
 bool coa_warning_is_unpinned(const struct coa_warnings *w, size_t i)

@@ -22,6 +22,7 @@ struct reader {
     struct mk_buf *spanned;       /* struct reader_spanned; NULL: nobody asks */
     bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
     bool for_pins;                /* see coa_organism_file_read_for_pins() */
+    bool accepts_partial_pins;    /* the key `partial_pins` */
     const struct coa_tree *table; /* whose key is being read */
     uint64_t list_bytes;          /* of memory, in all lists so far */
     struct coa_omitted *omitted;  /* may be NULL */

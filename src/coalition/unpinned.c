@@ -4,6 +4,13 @@
 #include <coalition/modules.h>
 #include <mosaik/pins.h>
 
+int coa_read_partial_pins(struct reader *r, const struct coa_tree *n, const struct field *f,
+                          void *ret)
+{
+    (void)ret;
+    return coa_read_bool(r, n, f, &r->accepts_partial_pins);
+}
+
 void coa_warn_unpinned(struct reader *r, struct toml_place at, const struct mk_measurements *pins,
                        size_t n)
 {

@@ -1,9 +1,12 @@
-/* unpinned.h - the readers' warnings about TDX pins that admit other programs (mosaik/pins.h). */
+/* unpinned.h - the readers' warnings about TDX pins that admit other programs (mosaik/pins.h).
+ * No committee is founded off loopback from a file that has one (internal/choices.h). */
 #ifndef COALITION_UNPINNED_H
 #define COALITION_UNPINNED_H
 
 #include "coalition/reader.h"
 
+/** The key `partial_pins`, which withdraws these warnings from the whole file. */
+field_read coa_read_partial_pins;
 /** Warns at that place if one of n pins needs it. */
 void coa_warn_unpinned(struct reader *r, struct toml_place at, const struct mk_measurements *pins,
                        size_t n);

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""TDX pins that do not cover the program are warned of wherever they are read or shown.
+"""TDX pins that do not cover the program found no committee off loopback, and are warned of where they are read.
 
   test_pins.py PROGRAM
 
 Speaks TAP.
 """
+import itertools
 import json
 import re
 from pathlib import Path
@@ -79,15 +80,40 @@ def services(folder: str) -> None:
             assert len(warnings('organism', file)) == expected, file
         options = [word for r in registers for word in ('--' + r.replace('_', '-'), HEX)]
         status, out, err = program.run('randomness', 'source', '--key', key, *options)
-        assert status == 0 and err.count(PHRASE) == expected, err
+        assert status == 0, err
         file = write(folder, 'r.toml', 'schema_version = 1\ninstance_name = "r"\n'
                                        f'[randomness]\ninstance = "default"\n{out}')
         assert len(warnings('freeze', file)) == expected
         assert len(warnings('freeze', write(folder, 'r.hex', facts('freeze', file)['hex']))) == expected
 
 
+def founding(folder: str) -> None:
+    """off loopback, partial pins found a committee only if the file says so, and the example's Randomness never"""
+    def configure(text: str, host: str = '0.0.0.0') -> program.Ran:
+        """It only writes the node's file, so nothing listens."""
+        node = f'{folder}/node{next(numbers)}'
+        Path(node).mkdir(0o700)
+        peer = facts('key', 'new', node + '/node.key')['peer']
+        file = write(folder, f'{Path(node).name}.toml', text.replace('HOSTS', f'committee = ["{peer}@127.0.0.1:7"]\npublic = "write"'))
+        return program.run('host', 'configure', file, '--found', '--dir', node, '--listen', f'{host}:7')
+
+    numbers = itertools.count()
+    head = 'schema_version = 1\nkind = "organism"\nname = "o"\nHOSTS\n'
+    for text in (head + '[content]\ntype = "fabric"\naccept = [{ PINS }]\n',
+                 'schema_version = 1\ninstance_name = "c"\n[atlas]\ninstance = "default"\nHOSTS\nacl = [{ require = "peer-tdx", PINS }]\n'):
+        weak = text.replace('PINS', pins('mr_td'))
+        assert (ran := configure(weak)).status == 2 and 'partial_pins = true' in ran.err, ran
+        assert (ran := configure(weak, '127.0.0.1')).status == 0, ran
+        for chosen in 'partial_pins = true\n' + weak, text.replace('PINS', pins(*WHOLE)):
+            assert (ran := configure(chosen)).status == 0 and PHRASE not in ran.err, ran
+    head, *sources = program.run('services', 'randomness', '--example').out.replace('[randomness]', '[randomness]\nHOSTS').split('[[randomness.sources]]')
+    for source in sources:
+        assert (ran := configure(f'{head}[[randomness.sources]]{source}')).status == 2 and "an example's key" in ran.err, ran
+    assert len(sources) == 2 and (ran := configure(head + program.run('randomness', 'source', '--key', f'{folder}/node0/node.key').out)).status == 0, ran
+
+
 def running(folder: str) -> None:
-    """up, a node's log, bind and status warn of a clause and of a `published` file, and refuse nothing"""
+    """up, a node's log, bind and status warn of a clause and of a `published` file, on loopback"""
     emulator = Path(folder, 'emu')
     mr_td = facts('emulator', emulator)['mr_td']
     weak = atlas(folder, f'require = "peer-tdx", mr_td = "{mr_td}"')
@@ -115,4 +141,4 @@ def shipped(_: str) -> None:
                 assert 'rtmr1' in table and 'rtmr2' in table, (path, table)
 
 
-frame.main(clauses, commands, services, running, shipped)
+frame.main(clauses, commands, services, founding, running, shipped)

@@ -76,7 +76,7 @@ class Market(Site):
         return process
 
     def rent(self, image=None, duration='20m', **workload):
-        return Rental(self, self.workload(image or self.busybox, **workload), duration)
+        return Rental(self, self.workload(image or self.busybox, **workload), duration, *['--trust-provider'] * ('mrtd' in workload))
 
     def log(self):
         return Path(self.up.dir, NODE, 'log').read_text()

@@ -57,13 +57,14 @@ def commands(up, *_):
 def attests(up, _, buyer):
     """a card's TDX wins only after the module has verified a quote"""
     def request(wait):
-        return answered('compute', 'request', up.file, '--workload', job, '--for', '1s', '--wait', wait)
+        return answered('compute', 'request', up.file, '--workload', job, '--for', '1s', '--wait', wait, '--trust-provider')
 
     folder = os.path.dirname(up.dir)
     emulator = os.path.join(folder, 'emulator')
     mrtd = ask('emulator', emulator)['mr_td']
     with open(FILE) as example:
         job = write(folder, 'tdx.toml', f'{example.read()}tdx = true\nmrtd = "{mrtd}"\n')
+    assert 'add --trust-provider' in answered('compute', 'request', up.file, '--workload', job, '--for', '1s')[2]
     seller = up.file, '--key', up.key
     status, _, err = answered('compute', 'register', *seller, '--cpu', '1000', '--ram', '512', '--tdx', '--attest', f'{emulator}/attest.toml')
     assert status == 0 and 'compute collateral' in err, err

@@ -63,6 +63,10 @@ static void choices_check_access(struct doctor *d, struct doctor_round *r, const
         coa_choices_put_writers(&text, c);
         choices_say(r, DOCTOR_WRITES, name, &text);
     }
+    if (is_judged && coa_choices_check_content(c, &why) != 0)
+        doctor_note(d, DOCTOR_LIARS, choices_verdict(d),
+                    "`coalition rotate` changes pins and sources; see " CHOICES_SEE, "%s: %s", name,
+                    why.text);
 }
 
 static const char *choices_trust_advice(struct doctor *d, const struct mk_tolerance *t,
