@@ -23,7 +23,7 @@ from sealing_bed import image_signer
 from service_bed import Running
 from tap import PATIENCE, Missing, until
 
-OPEN = 'coalition seal open - --name token.sealed --signer /etc/signer.toml --timeout 600'
+OPEN = 'coalition seal open - --name token.sealed --signer /etc/signer.toml --signer-key SIGNER_KEY --timeout 600'
 # The real runner, shown the quotes of an emulator that the provider has set to the expected registers. So it starts, and
 # the receipt looks right. Only the requester and the signer see the guest's true quote.
 LYING_RUNNER = f'''busybox --install -s
@@ -87,6 +87,9 @@ class Story(contextlib.ExitStack):
         self.launch.write_text(f'#!/bin/bash\n{before}\nexec {PROGRAM} image boot "$@" --emulator {self.emulator} > >(tee {self.console}) 2>&1\n')
         self.launch.chmod(0o755)
 
+    def pinned(self, script: str) -> str:
+        return script.replace('SIGNER_KEY', self.signer.public)
+
     def log(self) -> str:
         return Path(self.up.dir, 'market.bridge-1/log').read_text()
 
@@ -122,7 +125,7 @@ class Story(contextlib.ExitStack):
         checked('seal', self.folder / 'token', '--signer', self.signer.file, '--to', alice.published, '-o', self.sealed)
         alice.request()
         tell('The guest boots and compares its quote with the grant. She checks its quote, logs in, and has it open the credential.')
-        status, said = alice.shell(OPEN, self.sealed.read_bytes())
+        status, said = alice.shell(self.pinned(OPEN), self.sealed.read_bytes())
         assert (status, said) == (0, self.token), said
         folder = f'/run/coalition/{alice.grant[:40]}'
         kept = self.site.hosts[0].run(f'ls {folder}; cat {folder}/guest').splitlines()
@@ -136,7 +139,7 @@ class Story(contextlib.ExitStack):
         tell('Mallory has copied the sealed file. He rents the same image with a workload that names his key: a login, but no key.')
         self.mallory = mallory = Renter(self, 'mallory')
         mallory.request()
-        status, said = mallory.shell(f'{OPEN}; echo "opening ended with $?"', self.sealed.read_bytes())
+        status, said = mallory.shell(f'{self.pinned(OPEN)}; echo "opening ended with $?"', self.sealed.read_bytes())
         assert status == 0 and 'opening ended with 1' in said and 'sealed to' in said and self.token not in said, said
         mallory.shell('kill 1')
         mallory.closed()
@@ -155,7 +158,7 @@ class Story(contextlib.ExitStack):
 
     def swapped_runner(self) -> None:
         tell('Now the provider cheats. For her next grant it boots a runner that lies about its registers, and tries the sealed file.')
-        (self.folder / 'lie').write_text(LYING_RUNNER)
+        (self.folder / 'lie').write_text(self.pinned(LYING_RUNNER))
         image = guest_bed.build(self.folder, ['sh', '/etc/lie'], {'/etc/lie': self.folder / 'lie', '/etc/signer.toml': self.signer.file},
                                 name='lying', programs=['/usr/sbin/sshd', 'tar', 'busybox', 'coalition'], memory_mib=1024)
         pins = json.loads(checked('image', 'measure', self.site.guest, '--workload', self.alice.archive, '--json'))

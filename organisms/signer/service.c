@@ -36,15 +36,6 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     return 0;
 }
 
-static const char *service_warning(const void *content)
-{
-    const struct signer_content *c = content;
-
-    if (2 * signer_quorum(c->scheme, c->threshold) <= c->committee_size)
-        return "the shares of half the committee, or fewer, make this signer's key";
-    return NULL;
-}
-
 static unsigned service_members(const void *content)
 {
     return ((const struct signer_content *)content)->committee_size;
@@ -87,7 +78,6 @@ const struct coa_service signer_service = {
     .metrics = signer_metrics,
     .command = &signer_command_type,
     .query = &signer_query_type,
-    .warning = service_warning,
     .members = service_members,
     .succeeds_itself = true,
 };

@@ -52,8 +52,7 @@ int vm_probe(const struct run_vm *vm, const char *order_hex)
     const char *folder = os_format("probe-%d", getpid());
     int rv = vm_write_input(folder, RUN_PROBE_FILE, order_hex);
 
-    if (rv == 0 &&
-        os_wait(vm_launch(vm, os_format("--restrict --input %s", folder), STDOUT_FILENO)) != 0)
+    if (rv == 0 && os_wait(vm_launch(vm, os_format("--input %s", folder), STDOUT_FILENO)) != 0)
         rv = run_refuse("the guest gave no quote");
     vm_remove_input(folder, RUN_PROBE_FILE);
     return rv;
@@ -116,7 +115,7 @@ int vm_run(const struct run *r, const int *images)
         return os_fail("the guest's console");
     vm_launch(&r->vm,
               os_format("--input " VM_INPUT " --workload " VM_ARCHIVE
-                        " --forward %u --cpus %" PRIu64,
+                        " --outgoing --forward %u --cpus %" PRIu64,
                         RUN_GUEST_PORT, cpus),
               pipes[1]);
     close(pipes[1]);

@@ -48,8 +48,8 @@ ROWS = {
     'check proof': 'a.proof --trust @',
     'check trial': 'a/b#1 --file @',
     'seal': 'me.key --signer @ --to image -o sealed',
-    'seal open': 'me.key --signer @',
-    'seal derive': '--signer @ --label node',
+    'seal open': 'me.key --signer @ --signer-key 00',
+    'seal derive': '--signer @ --signer-key 00 --label node',
     'signer carry': '@ signer.json --key me.key',
     'chronicle seal': '@ site.json --key me.key',
 }

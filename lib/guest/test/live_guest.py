@@ -90,7 +90,7 @@ committee = ["{self.peer}@127.0.0.1:{self.port}"]
         return build(self.folder, ['busybox', 'sh', '/etc/serve'], files, name, self.workload, programs=['coalition'])
 
     def boot(self, image: Image) -> Guest:
-        return Guest(image, self.emulator, self.input, [self.port], self.workload)
+        return Guest(image, self.emulator, self.input, [self.port], self.workload, ['--outgoing'])
 
     def read(self) -> tuple[int, str, list[str]]:
         return run('atlas', 'list', self.file, '--attest', self.attest)
@@ -111,6 +111,7 @@ def bad_input(s: Scene) -> None:
     words = out.splitlines()
     assert status == 0 and json.loads(words[words.index('-object') + 1])['qom-type'] == 'tdx-guest', out
     assert words[words.index('-append') + 1] == facts('image', 'measure', s.image.dir)['cmdline']
+    assert 'restrict=on' in out and 'restrict=on' not in run(*boot, '--dry-run', '--outgoing')[1]
 
 
 def admitted(s: Scene) -> None:
@@ -168,13 +169,13 @@ def swapped(s: Scene) -> None:
 
 
 def sandbox(s: Scene) -> None:
-    """a restricted guest reaches no host, runs the runner's sandbox, and has no quote without an emulator"""
+    """by default a guest reaches no host, runs the runner's sandbox, and has no quote without an emulator"""
     order = dict(grant='HASH', image='HASH', size=1 << 30, millicores=1000, ram_mib=256, deny=['10.0.2.0/24'], ca=s.peer, host='11' * 32,
                  port=0, until=1 << 32, ends='process') | {'from': ['/run/workload']}
     files = {'/etc/serve': write(s.folder, 'serve', SANDBOX), '/etc/order.json': write(s.folder, 'order.json', json.dumps(order))}
     image = build(s.folder, ['busybox', 'sh', '/etc/serve'], files, 'sandbox', programs=['coalition', 'ip', 'nft', 'tar'],
                   modules=['veth', 'nft_ct', 'nft_masq', 'nft_chain_nat'])
-    with Guest(image, input=s.input, workload=s.workload, more=['--restrict']) as g:
+    with Guest(image, input=s.input, workload=s.workload) as g:
         assert g.wait() == 1, g.output
         assert "can't connect" in g.wait_for('host: ') and g.wait_for('sandbox: ') == 'grant', g.output
         for finding in 'quote: NONE', 'rtmr1: ok', 'rtmr2: ok', 'FAILED':  # by the log, with this boot's workload

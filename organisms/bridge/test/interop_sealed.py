@@ -78,7 +78,8 @@ class Shop(Site):
         for name, components in ('node', [feed, bridge]), ('feed-alone', [feed]):
             write(self.etc, f'{name}.toml', toml_lines(
                 key='derived:node', dir=f'/run/{name}', listen=f'0.0.0.0:{self.port}', advertise=f'127.0.0.1:{self.port}', coalition='market.toml',
-                attest=dict(source='configfs-tsm'), sealing=dict(signer='images.toml', host_key='/run/input/host.key'), components=components))
+                attest=dict(source='configfs-tsm'), sealing=dict(signer='images.toml', signer_key=self.signer.public, host_key='/run/input/host.key'),
+                components=components))
         Path(self.feed_file(path='elsewhere')).rename(self.given / 'diverted.toml')
         write(self.etc, 'start', START.format(feed=content_of(self.feed_file()), bridge=content_of(self.home / 'bridge.toml')))
 
@@ -90,13 +91,13 @@ class Shop(Site):
         """Puts the image's node on both rosters. An emulator that quotes its registers saves a boot for the peer id."""
         twin = shutil.copytree(self.emulator, image.dir + '-twin')
         ask('emulator', twin, *(w for k, v in image.pins.items() for w in ('--' + k.replace('_', '-'), v)))
-        peer = ask('seal', 'derive', '--signer', self.signer.file, '--label', 'node', '--key', self.given / 'host.key',
+        peer = ask('seal', 'derive', '--signer', self.signer.file, '--signer-key', self.signer.public, '--label', 'node', '--key', self.given / 'host.key',
                    '--attest', twin + '/attest.toml', *WAIT)['peer']
         committee, bridge = toml_lines(committee=[f'{peer}@127.0.0.1:{self.port}']), self.home / 'bridge.toml'
         self.feed = self.feed_file(keys=committee + toml_lines(public='write', acl=[dict(require='peer-tdx', **self.genuine.pins)]))
         bridge.write_text(re.sub(r'(?m)^committee = .*\n', committee, bridge.read_text()))
         shutil.copy(bridge, self.given)
-        return self.enter_context(Guest(image, emulator=self.emulator, input=self.given, forward=[self.port]))
+        return self.enter_context(Guest(image, emulator=self.emulator, input=self.given, forward=[self.port], more=['--outgoing']))
 
     def read_feed(self):
         return run('stream', 'tail', self.feed, 'feed', 'records', '--oldest', '-n', '1', '--json', *self.attest, *WAIT, timeout=BOOT_PATIENCE)

@@ -100,6 +100,19 @@ static struct mk_peers keys_committee(const struct signer_session *s)
     return signer_session_reference(s).roster.peers;
 }
 
+/* For a committee that is about to get a key. Under ECDSA, fewer members compute it than sign. */
+static int keys_check_threshold(const struct signer_session *s)
+{
+    const unsigned n = s->key.content.committee_size;
+
+    if (2 * s->key.k > n || coa_tool_has(s->tool, "--minority"))
+        return 0;
+    return coa_tool_misuse(s->tool,
+                           "%s: any %u of its %u members could compute the key; choose a higher "
+                           "`threshold` or a smaller committee, or add --minority",
+                           s->path, s->key.k, n);
+}
+
 /* --- create and rotate ------------------------------------------------------------------------ */
 
 /* One member answers a view, so the key counts only by the signatures of the file's committee. */
@@ -155,6 +168,8 @@ int signer_cmd_create(struct coa_tool *t)
         return coa_tool_misuse(t, "--keys is from 1 to %u", SIGNER_VALIDATORS_MAX + 1);
     if (status == 0)
         status = keys_open_file(t, &s);
+    if (status == 0 && s->key.content.key.n == 0)
+        status = keys_check_threshold(s);
     if (status == 0 && total > 1)
         status = s->key.type == SIGNER_ETH2 ? signer_session_need_operator(s)
                                             : signer_session_need_table(s);
@@ -354,6 +369,8 @@ int signer_cmd_carry(struct coa_tool *t)
 
     if (status == 0)
         status = signer_session_open(t, &next, coa_tool_word(t, "NEW", 0));
+    if (status == 0)
+        status = keys_check_threshold(next);
     if (status != 0)
         return status;
     if (!signer_may_carry(&old->key, &next->key))
@@ -447,6 +464,8 @@ int signer_cmd_import(struct coa_tool *t)
     struct mk_point point;
     int status = signer_session_read(t, &s, coa_tool_word(t, "ORGANISM", 0));
 
+    if (status == 0)
+        status = keys_check_threshold(s);
     if (status == 0 && signer_is_folder(coa_tool_word(t, "KEYSTORE", 0))) {
         status = signer_import_folder(&s, coa_tool_word(t, "KEYSTORE", 0));
         return keys_report(s, status);

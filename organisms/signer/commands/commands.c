@@ -246,7 +246,9 @@ static const char *const command_options[] = {
     "--outcome: Show only the quotes of the signers of this outcome",
     "--overlap: How long both generations sign (default: 1h)",
     "--node: The provider's node file, whose settings have a `card`",
-    "--listen: Where to serve (default: 127.0.0.1:9000); whoever reaches it gets signatures",
+    "--listen: Where to serve (default: 127.0.0.1:9000)",
+    "--public: Serve validators off loopback, to whoever can connect",
+    "--minority: Accept that half of the members, or fewer, can compute the key",
     "--genesis-fork: GENESIS_FORK_VERSION, for registrations on a chain that does not state it",
     "--password-file: A file whose first line is the password; for a folder, also a folder of them",
     NULL,
@@ -263,7 +265,7 @@ static const char *const command_share_options[] = {
 #define COMMAND_SIGNER_HELP "--signer: The file of a signer whose type_tag is image-key.v1"
 static const char *const command_guest_options[] = {
     COMMAND_SIGNER_HELP,
-    "--signer-key: The `key` that this file must have; state it if the host supplies the file",
+    "--signer-key: The `key` that this file must have; put it into the image",
     "--name: The name that it was sealed under, if FILE has another or is - for standard input",
     "--label: The label that selects one of the image's keys",
     "-o: Write the secret to this new file, which should be in memory",
@@ -278,7 +280,7 @@ static const char *const command_guest_options[] = {
     "peer, operator, claimed, attested, fee_wei, capacity, address, id, retired, successor"
 
 const struct coa_command signer_commands[] = {
-    {"signer create", "ORGANISM [--keys N]",
+    {"signer create", "ORGANISM [--keys N] [--minority]",
      "Wait for key generation, and write the public key into the file.\n"
      "The members must be running the file without a key. With the operator's --key, that keyless "
      "deployment is then retired.",
@@ -295,13 +297,13 @@ const struct coa_command signer_commands[] = {
     {"signer rotate", "ORGANISM --key FILE [--overlap DURATION]",
      "Generate the next key, then retire the current one.", COMMAND_KEY_FACTS, signer_cmd_rotate,
      command_options},
-    {"signer carry", "OLD NEW --key FILE...",
+    {"signer carry", "OLD NEW --key FILE... [--minority]",
      "Retire a signer permanently, and move its key to another committee.\n"
      "The old members transfer their shares only if their settings name NEW as `successor`. Give "
      "the key of NEW's operator first, then that of OLD's. Under majority trust it prints the "
      "commands by which OLD's owners retire it.",
-     COMMAND_KEY_FACTS, signer_cmd_carry},
-    {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
+     COMMAND_KEY_FACTS, signer_cmd_carry, command_options},
+    {"signer import", "ORGANISM KEYSTORE [--password-file FILE] [--minority]",
      "Split an existing key into shares for the members.\n"
      "KEYSTORE is an EIP-2335 keystore, 64 hex digits or a key file. The first run writes the "
      "public key into ORGANISM. Start the members, then run it again with the operator's --key. "
@@ -326,7 +328,8 @@ const struct coa_command signer_commands[] = {
      "JSON is an EIP-3076 file with all that the key has signed, from the stopped validator "
      "client.",
      "slot, source, target", signer_cmd_guard_free},
-    {"signer http", "ORGANISM... [--listen ADDR] [--floor L] [--deadline S] [--genesis-fork HEX]",
+    {"signer http",
+     "ORGANISM... [--listen ADDR] [--public] [--floor L] [--deadline S] [--genesis-fork HEX]",
      "Serve the remote signer API for validators, and drand's for beacons.", "port",
      signer_cmd_http, command_options},
     {"signer outcomes", "ORGANISM [--floor L] [--follow]", "List the outcomes of signing requests.",
@@ -368,10 +371,10 @@ const struct coa_command signer_commands[] = {
      true},
     {"seal show", "FILE", "List the images that a sealed file names.",
      "name, signer, mr_td, rtmr1, rtmr2", signer_cmd_seal_show, NULL, true},
-    {"seal open", "FILE --signer SIGNER [--signer-key HEX] [--name NAME] [-o OUT]",
+    {"seal open", "FILE --signer SIGNER --signer-key HEX [--name NAME] [-o OUT]",
      "In a guest, print the credential that was sealed to its image.", NULL, signer_cmd_seal_open,
      command_guest_options},
-    {"seal derive", "--signer SIGNER --label LABEL [--signer-key HEX] [-o OUT] [--raw]",
+    {"seal derive", "--signer SIGNER --signer-key HEX --label LABEL [-o OUT] [--raw]",
      "In a guest, derive a key of its image and print that key's peer id.\nWith --key, only a "
      "guest that has that key too derives it, as with a node's `host_key`.",
      "peer", signer_cmd_seal_derive, command_guest_options},

@@ -354,15 +354,17 @@ int signer_cmd_http(struct coa_tool *t)
     mk_list_init(&s.waiting);
     mk_list_init(&s.unread);
     mk_list_init(&s.checking);
+    if (status == 0 && !mk_http_is_loopback(mk_str_of(address)) && !coa_tool_has(t, "--public") &&
+        signer_http_find(&s, SIGNER_ETH2, NULL) != NULL)
+        status = coa_tool_misuse(t,
+                                 "whoever reaches %s would get the validators' signatures, since "
+                                 "this API has no login; listen on loopback, or add --public if a "
+                                 "firewall admits only your validator client",
+                                 address);
     if (status == 0)
         http_prepare(&s);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
-    if (status == 0 && !mk_http_is_loopback(mk_str_of(address)))
-        coa_tool_note(t,
-                      "warning: %s is not loopback, and this API has neither login nor TLS: "
-                      "whoever can connect gets signatures. Keep it behind a firewall",
-                      address);
     if (status == 0) {
         mk_loop_stop_on_signal(s.loop);
         coa_tool_print(t, t->json ? "{\"port\":%u}" : "listening on port %u; Ctrl-C stops it",

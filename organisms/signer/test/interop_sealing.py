@@ -45,11 +45,11 @@ def guest(folder):
         # Whoever has the emulator's seed can quote the computed registers, which saves a boot for the peer id.
         twin = shutil.copytree(emulator, folder + '/twin')
         assert run('emulator', twin, *(w for k, v in image.pins.items() for w in ('--' + k.replace('_', '-'), v)))[0] == 0
-        peer = facts('seal', 'derive', '--signer', signer.file, '--label', 'node', '--key', given + '/host.key',
+        peer = facts('seal', 'derive', '--signer', signer.file, '--signer-key', signer.public, '--label', 'node', '--key', given + '/host.key',
                      '--attest', twin + '/attest.toml', *WAIT)['peer']
         vault = signer_file(given, 'vault', 'frost-schnorr-ed25519', 1, 1, toml_lines(public='write', committee=[f'{peer}@127.0.0.1:{port}']))
 
-        with Guest(image, emulator=emulator, input=given, forward=[port]) as booted:
+        with Guest(image, emulator=emulator, input=given, forward=[port], more=['--outgoing']) as booted:
             assert booted.wait_for('opened ').strip() == token, booted.output
             assert booted.wait_for('foreign ').strip() == '1' and 'sealed to another image' in booted.output, booted.output
             booted.wait_for(f'node {peer} listens')

@@ -35,15 +35,15 @@ def commands(folder):
     token, outside = secrets.token_hex(16), subfolder(folder, 'outside')
     plain = write(outside, 'token', token)
     with image_signer(subfolder(folder, 'signer'), emulator) as signer:
-        def guest(image, file=signer.file):
-            return '--signer', file, '--attest', image + '/attest.toml', *WAIT
+        def guest(image, file=signer.file, key=None):
+            return '--signer', file, '--signer-key', key or signer.public, '--attest', image + '/attest.toml', *WAIT
 
         def derived(image, *options, label='a'):
             return facts('seal', 'derive', '--label', label, *guest(image), *options)['peer']
 
         sealed = seal(signer, plain, folder + '/token.sealed', ours)
         assert facts('seal', 'show', sealed)['rtmr2'] == '01' * 48
-        assert run('seal', 'open', sealed, *guest(ours), '--signer-key', signer.public)[:2] == (0, token)
+        assert run('seal', 'open', sealed, *guest(ours))[:2] == (0, token)
         status, out, err = run('seal', 'open', sealed, *guest(other))
         assert (status, out) == (1, '') and 'sealed to another image' in err[-1], err
         both = seal(signer, plain, folder + '/both.sealed', ours, other)
@@ -52,7 +52,9 @@ def commands(folder):
         assert Path(outside, 'opened').read_text() == token and os.stat(outside + '/opened').st_mode & 0o777 == 0o600
 
         refused(2, 'sealed as "both.sealed"', 'seal', 'open', saved, *guest(ours))
-        refused(2, 'not the pinned one', 'seal', 'open', sealed, *guest(ours), '--signer-key', 'ab' * 96)
+        refused(2, 'not the pinned one', 'seal', 'open', sealed, *guest(ours, key='ab' * 96))
+        for words in ('open', sealed), ('derive', '--label', 'a'):
+            refused(2, '--signer-key', 'seal', *words, '--signer', signer.file, '--attest', ours + '/attest.toml')
         refused(2, 'not a file of `coalition seal`', 'seal', 'show', plain)
         refused(2, 'cut short', 'seal', 'show', write(outside, 'short', Path(sealed).read_bytes()[:200]))
         refused(2, 'must state mr_td, rtmr1 and rtmr2', 'seal', plain, '--signer', signer.file, '--to', emulator + '/measured.json', '-o', sealed)
@@ -98,7 +100,8 @@ def node_file(folder):
     node = Node(folder, 'guest')
     with image_signer(subfolder(folder, 'signer'), emulator) as signer:
         host = node.key
-        peer = facts('seal', 'derive', '--signer', signer.file, '--label', 'node', '--key', host, '--attest', ours + '/attest.toml', *WAIT)['peer']
+        peer = facts('seal', 'derive', '--signer', signer.file, '--signer-key', signer.public, '--label', 'node', '--key', host,
+                     '--attest', ours + '/attest.toml', *WAIT)['peer']
         operator = facts('key', 'new', folder + '/provider.key')['peer']
         seal(signer, folder + '/provider.key', node.folder + '/provider.sealed', ours)
         file = signer_file(folder, 'vault', 'frost-schnorr-ed25519', 1, 1, toml_lines(committee=[f'{peer}@{node.listen}']))
@@ -120,7 +123,8 @@ def node_file(folder):
         for moved in dict(attest=dict(source='emulator', emulator=other)), dict(sealing={**node.keys['sealing'], 'host_key': signer.operator}):
             fails('another store key', dir='state', **moved)
         fails('not the pinned one', sealing={**node.keys['sealing'], 'signer_key': 'ab' * 96})
-        fails('needs host_key', sealing=dict(signer=signer.file))
+        fails('signer_key', sealing=dict(signer=signer.file, host_key=host))
+        fails('needs host_key', sealing=dict(signer=signer.file, signer_key=signer.public))
         fails('only a running node with [sealing]', sealing=None)
         fails('sealed to another image', key='provider.sealed', attest=dict(source='emulator', emulator=other))
         fails('is sealed', key='provider.sealed', sealing=None)

@@ -1,16 +1,21 @@
 """Signers as real processes, judged by other people's tools: live_signer.py PROGRAM. Speaks TAP."""
 import base64
 import hashlib
+import os
 import shutil
+import socket
 import subprocess
+import tomllib
+from pathlib import Path
 
 import mosaik
 from demo_bed import watch
-from frame import PATIENCE, PROGRAM, Missing, facts, main, refused, run, write
+from frame import PATIENCE, Missing, facts, main, refused, run, write
 from mosaik.signer import Signer, sign_any
-from node_bed import subfolder
+from node_bed import subfolder, toml_lines
 from service_bed import Running
 from signer_bed import HERE, WAIT, created, listed, sign, signer_file, stock
+from tap import free_port
 
 ED25519_DER = bytes.fromhex('302a300506032b6570032100')
 # The unsigned transaction of EIP-155's example.
@@ -25,15 +30,28 @@ def tool(*args, given=b''):
 
 
 def rules(folder):
-    """a file that cannot be safe is refused by its rule, and a weak one gets a warning"""
+    """an unsafe file is refused by its rule; a minority gets a key, and the network signatures, only if the user says so"""
     for rule, *content, more in (
             ('two thirds', 'bls-aggregate-g2', 3, 5, dict(type_tag='eth2-validator.v1', chain='11' * 32)),
             ('odd', 'frost-ecdsa-secp256k1', 4, 5, {}),
             ('needs frost-schnorr-secp256k1', 'frost-schnorr-ed25519', 2, 3, dict(type_tag='bip340-bytes.v1')),
             ('valid point', 'frost-schnorr-ed25519', 2, 3, dict(key='00' * 32))):
         refused(2, rule, 'organism', signer_file(folder, 's', *content, **more))
-    weak = signer_file(folder, 's', 'frost-schnorr-ed25519', 2, 4)
-    assert b'half the committee' in subprocess.run([PROGRAM, 'organism', weak], capture_output=True).stderr
+    peers = [facts('key', 'new', f'{folder}/{i}.key')['peer'] for i in range(4)]
+    head, secret = toml_lines(committee=[f'{peer}@127.0.0.1:{free_port()}' for peer in peers]), write(folder, 'secret', '11' * 32)
+    os.chmod(secret, 0o600)
+    weak = signer_file(folder, 'weak', 'frost-ecdsa-secp256k1', 3, 4, head)
+    for words in ('create', weak), ('import', weak, secret), ('carry', weak, weak, '--key', f'{folder}/0.key'):
+        refused(2, 'any 2 of its 4 members could compute the key', 'signer', *words)
+    run('signer', 'import', weak, secret, '--minority')
+    assert tomllib.loads(Path(weak).read_text())['content']['key']
+
+    validator = signer_file(folder, 'v', 'bls-aggregate-g2', 3, 4, head, type_tag='eth2-validator.v1', chain='11' * 32)
+    run('signer', 'import', validator, secret)
+    with socket.create_server(('127.0.0.1', 0)) as taken:  # so nothing ever listens off loopback
+        serve = 'signer', 'http', validator, '--listen', f'0.0.0.0:{taken.getsockname()[1]}'
+        refused(2, 'add --public', *serve)
+        assert 'in use' in run(*serve, '--public')[2][-1]
 
 
 def ssh_strings(*parts):

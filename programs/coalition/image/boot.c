@@ -43,6 +43,7 @@ static void boot_parse(struct boot *b, int argc, char **argv)
 {
     struct guest_machine *m = &b->machine;
     uint64_t cpus = 1;
+    bool may_connect = false;
     const struct cli_option options[] = {
         {"emulate", 0, NULL, "Run in software, without TDX; it protects nothing",
          .given = &m->emulated},
@@ -57,9 +58,9 @@ static void boot_parse(struct boot *b, int argc, char **argv)
          "Forward [[ADDRESS:]HOST_PORT:]GUEST_PORT, from loopback by default; may be repeated",
          .take = boot_take_forward, .to = b->forwards, .count = &b->n_forwards,
          .max = BOOT_FORWARDS_MAX},
-        {"restrict", 0, NULL,
-         "Block the guest's outgoing connections, including those to this machine",
-         .given = &m->restricted},
+        {"outgoing", 0, NULL,
+         "Let the guest reach whatever this machine can, and this machine's loopback as 10.0.2.2",
+         .given = &may_connect},
         {"cpus", 0, "N", "Processors of the guest (default: 1)", .number = &cpus, .min = 1,
          .max = BOOT_CPUS_MAX},
         {"qgs", 0, "SOCKET",
@@ -83,6 +84,7 @@ static void boot_parse(struct boot *b, int argc, char **argv)
 
     parse_command(&b->words, &syntax, argc, argv);
     m->emulated = m->emulated || b->emulator_dir != NULL;
+    m->restricted = !may_connect;
     m->cpus = (unsigned)cpus;
     m->forwards = b->forwards;
     m->n_forwards = b->n_forwards;
