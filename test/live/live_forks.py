@@ -163,7 +163,7 @@ def slow_clock():
             return subprocess.check_output([PROGRAM, *map(str, words)], cwd=wan.dir, text=True).strip()
 
         def issue(who, path, seconds):
-            cli('tickets', 'issue', 'issuer.toml', '--key', 'issuer.key', '--sub', who, '--aud', audience,
+            cli('tickets', 'issue', 'issuer.toml', '--key', 'issuer.key', '--scope', 'read write', '--sub', who, '--aud', audience,
                 '--from', int(time.time()) - 3 * 3600, '--seconds', seconds, '-o', path)
 
         issuer, audience = cli('key', 'new', 'issuer.key'), cli('stable-id', 'far').split()[0]

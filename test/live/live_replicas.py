@@ -102,7 +102,7 @@ def written(up, folder, it):
     """what is written is there within the age that a reader allows"""
     member = it['replica'].cards(it['reader'])[0]['stable_id']
     ticket = os.path.join(folder, 'operator.ticket')
-    checked('tickets', 'issue', up.file, *signers(up), '--sub', checked('key', 'show', up.key).strip(),
+    checked('tickets', 'issue', up.file, *signers(up), '--scope', 'read write', '--sub', checked('key', 'show', up.key).strip(),
             '--aud', 'atlas', '-o', ticket)
     checked('atlas', 'publish', up.file, '--member', member, '--key', up.key, '--ticket', ticket,
             '--hint', 'mirrored')

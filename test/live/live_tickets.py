@@ -21,6 +21,7 @@ from tap import PATIENCE, note, until
 
 class Bearer:
     def __init__(self, up, folder, name, *options):
+        options = options if '--scope' in options else (*options, '--scope', 'read write')
         self.up, self.key = up, os.path.join(folder, name + '.key')
         self.ticket = os.path.join(folder, name + '.ticket')
         status, out, err = run('key', 'new', self.key)
@@ -129,7 +130,7 @@ def outlives(up, folder):
 def member_ticket(up, member, seconds):
     """A ticket for a member that ends in so many seconds, put where its node file says."""
     out = os.path.join(up.dir, member, 'new.ticket')
-    checked('tickets', 'issue', up.file, *signers(up), '--sub', up.members[member]['peer'], '--aud',
+    checked('tickets', 'issue', up.file, *signers(up), '--scope', 'read write', '--sub', up.members[member]['peer'], '--aud',
             'atlas', '--seconds', str(seconds), '-o', out)
     os.rename(out, os.path.join(up.dir, member, 'ticket'))
 

@@ -54,7 +54,7 @@ def requests(folder):
         scrapes = ''.join(urllib.request.urlopen(m['http'] + '/metrics', timeout=PATIENCE).read().decode()
                           for m in up.members.values())
         assert re.search(r'cap_used\{component="issuer",.*"tickets_in_fullest_shard".*\} [1-9]', scrapes)
-        assert facts('tickets', 'request', *operator, '--aud', 'atlas', '--sub', ben)['claims']['sub'] == ben
+        assert facts('tickets', 'request', *operator, '--aud', 'atlas', '--scope', 'read write', '--sub', ben)['claims']['sub'] == ben
 
         version = facts('tickets', 'revoke', *operator, '--sub', ann)['version']
         until(lambda: all(n['issuers'][0]['list_ms'] > version for n in nodes(up)), 'the list to be renewed')
@@ -92,7 +92,7 @@ def rotation(folder):
     text = GATED.replace('acl =', f'committee = ["{peer}@{listen}"]\nacl =')
     old, new = (write(folder, f'{name}.toml', text.replace('gated.tickets', name)) for name in ('old', 'new'))
     own = Path(folder, 'own.ticket')
-    facts('tickets', 'issue', old, '--key', f'{folder}/node.key', '--sub', peer, '--aud', 'atlas', '--seconds', 1, '-o', own)
+    facts('tickets', 'issue', old, '--key', f'{folder}/node.key', '--scope', 'read write', '--sub', peer, '--aud', 'atlas', '--seconds', 1, '-o', own)
     first = own.read_bytes()
     config = write(folder, 'node.toml', f'key = "node.key"\nlisten = "{listen}"\ndir = "state"\ntickets = ["own.ticket"]\n'
                    'components = [{ file = "old.toml", component = "ticket_issuer" },\n'
@@ -152,7 +152,7 @@ def revocations(folder):
         assert 'tickets still work' in revoke('--file', ticket, '--offline', '-o', f'{folder}/list', *by_key_file)[1]
         other = write(folder, 'other.toml', text.replace('name = "t"', 'name = "u"'))
         refused(1, "another issuer's ticket", 'tickets', 'revoke', other, '--file', ticket, *by_key_file)
-        facts('tickets', 'issue', file, '--sub', ann, '--aud', 'atlas', '--seconds', 1, '-o', ticket, *by_key_file)
+        facts('tickets', 'issue', file, '--scope', 'read write', '--sub', ann, '--aud', 'atlas', '--seconds', 1, '-o', ticket, *by_key_file)
         until(lambda: 'has expired' in revoke('--file', ticket, *as_operator)[1], 'the ticket to expire')
         facts('retire', file, 'atlas', '--reason', 'emergency', *as_operator)
         assert 'under the new file' in revoke('--jti', jti, *as_operator, status=1)[1]

@@ -82,7 +82,7 @@ class Scene(dict):
         west.write_text(west.read_text().removesuffix(']\n') + '{ file = "../east.toml", replica = true }]\n')
 
     def issue_ticket(self, name, days):
-        checked('tickets', 'issue', self.file, '--key', self.key, '--sub', self[name].peer, '--aud', 'atlas',
+        checked('tickets', 'issue', self.file, '--key', self.key, '--scope', 'read write', '--sub', self[name].peer, '--aud', 'atlas',
                 '--days', str(days), '-o', self[name].folder / 'atlas.ticket')
 
     def committee(self, names):

@@ -42,7 +42,7 @@ def added_module(folder):
               f'[atlas]\ninstance = "default"\nacl = [{{require = "own-issuer"}}]\ncommittee = {committee}\n'
               f'[ticket_issuer]\nname = "tickets"\nacl = []\ncommittee = {gone}\n{more}')
     old = facts('deploy', 'old.toml', '-c', 'atlas', '--key', 'operator.key', '-o', 'old.deployment')['deployment'][:16]
-    facts('tickets', 'issue', 'old.toml', '--key', 'b.key', 'operator.key', '--sub', a, '--aud', 'atlas', '-o', 'a.ticket')
+    facts('tickets', 'issue', 'old.toml', '--key', 'b.key', 'operator.key', '--scope', 'read write', '--sub', a, '--aud', 'atlas', '-o', 'a.ticket')
 
     with node(listen, ['old.toml'], '--found') as log:
         until(lambda: 'atlas: leading' in log(), 'the founding')

@@ -25,7 +25,7 @@ VALUES = {'SHAPE': 'map', 'KIND': 'note', 'URL': 'http://127.0.0.1:1', 'ADDR': '
 # What a command demands although its usage does not show it.
 NEEDS = {'deploy': '--key my.key --component atlas -o out.deployment', 'retire': '--key my.key --reason retired',
          'handover': f'--key my.key --to {PEER} -o out.handover', 'rotate': '--key my.key -o out', 'compose': '-o out.toml',
-         'tickets issue': f'--key my.key --sub {PEER} --aud atlas -o out.ticket', 'host configure': '--dir new-host',
+         'tickets issue': f'--key my.key --sub {PEER} --aud atlas --scope read -o out.ticket', 'host configure': '--dir new-host',
          'conflicts': '-o out', 'tickets list': '--key my.key', 'tickets request': '--key my.key --aud atlas -o out.ticket',
          'tickets revoke': '--key my.key --list', 'compute withdraw': '--all', 'reputation report': '--served 1m',
          'broker buy': '--price 1.00', 'check conflict': 'my.key', 'collection txn': '--then map name delete key'}

@@ -173,7 +173,7 @@ def deploy_refusals(folder):
 
 def issue(path, ks, bearer, *more):
     return ('tickets', 'issue', path, *[a for k in ks for a in ('--key', k[0])], '--sub',
-            bearer[1], '--aud', 'atlas', *more)
+            bearer[1], '--aud', 'atlas', *more, *(() if '--scope' in more else ('--scope', 'read write')))
 
 
 def check_ticket(folder, hex_, frozen, signers, bearer):
@@ -253,6 +253,8 @@ def tickets_refusals(folder):
     refused(2, 'the same key', *issue(path, (ks[0], ks[0]), bearer))
     refused(1, "not on the issuer's roster", *issue(path, (ks[0], owner), bearer))
     refused(2, '--scope is', *issue(path, ks, bearer, '--scope', 'all'))
+    for verb in 'issue', 'request':
+        refused(2, '--scope is missing', 'tickets', verb, path, '--key', ks[0][0], '--sub', bearer[1], '--aud', 'atlas')
     refused(2, '--sub is', *issue(path, ks, (None, '0x12')))
     refused(1, 'does not ship compute', *issue(path, ks, bearer, '--aud', 'compute'))
     refused(2, '--aud is', *issue(path, ks, bearer, '--aud', 'oracle'))

@@ -150,9 +150,9 @@ const char *door_ticket_advice(const struct door *d, const struct door_component
                                k->name, writes ? "act" : "in", MK_HEX(&d->key.peer));
     return mk_arena_printf(a,
                            "%s does not let you %s. Ask its operator for an invitation, or a "
-                           "ticket: --sub %s --aud %s%s",
+                           "ticket: --sub %s --aud %s --scope %s",
                            k->name, writes ? "act" : "in", MK_HEX(&d->key.peer),
-                           MK_HEX(&k->reference.stable_id), writes ? " --scope write" : "");
+                           MK_HEX(&k->reference.stable_id), writes ? "write" : "read");
 }
 
 static bool surfaces_wait(struct door_call *c, const struct door_surface *s, uint64_t from)

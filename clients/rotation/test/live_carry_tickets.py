@@ -37,7 +37,7 @@ def founding():
     write('berths.toml', f'{head}acl = [{{ require = "issuer", root = "{roots[0]}", committee = {json.dumps(contacts)} }}]\n')
     start_all(OWNERS, 'harbour.toml', '--dir')
     for name, peer in zip(OWNERS, peers):
-        checked('tickets', 'request', 'harbour.toml', '--key', 'north.key', '--sub', peer, '--aud', 'berths', '-o', f'{name}/berths.ticket', *WAIT)
+        checked('tickets', 'request', 'harbour.toml', '--key', 'north.key', '--scope', 'read write', '--sub', peer, '--aud', 'berths', '-o', f'{name}/berths.ticket', *WAIT)
     start_all(OWNERS, 'harbour.toml', '--force', '--dir')
     checked('committee', 'harbour.toml', '--wait', *WAIT)
     checked('tickets', 'request', 'harbour.toml', '--key', 'guest.key', '--aud', 'berths', '-o', 'old.ticket', *WAIT)

@@ -17,7 +17,7 @@ SIGNERS = ('--key', 'hosts/0/node.key', '--key', 'hosts/1/node.key')
 
 
 def issue(file, host, module, path, *more):
-    return ask('tickets', 'issue', file, *SIGNERS, '--sub', host.peer, '--aud', module, '-o', path, *more)
+    return ask('tickets', 'issue', file, *SIGNERS, '--scope', 'read write', '--sub', host.peer, '--aud', module, '-o', path, *more)
 
 
 class Gated(Harbour):

@@ -16,7 +16,7 @@ def renewal() -> None:
     Path('harbour.toml').write_text(f'schema_version = 1\ninstance_name = "harbour"\n[ticket_issuer]\nname = "gate"\nacl = []\n{committee}'
                                     f'[atlas]\ninstance = "a"\nacl = [{{ require = "own-issuer" }}]\n{committee}', encoding='utf-8')
     ticket, peer = Path('north/node.ticket'), ask('key', 'show', 'north/node.key')['peer']
-    checked('tickets', 'issue', 'harbour.toml', '--key', 'north/node.key', '--sub', peer, '--aud', 'atlas', '--seconds', '2', '-o', ticket)
+    checked('tickets', 'issue', 'harbour.toml', '--key', 'north/node.key', '--scope', 'read write', '--sub', peer, '--aud', 'atlas', '--seconds', '2', '-o', ticket)
     seen = {ticket.read_bytes()}
     start('harbour.toml', '--dir', 'north')
 

@@ -125,7 +125,7 @@ def founders_keys(team):
                    '-t', PATIENCE, cwd=team.folder)
 
     stranger = team.ask('agent', 'new', 'stranger', '-o', 'stranger')['peer']
-    team.does('tickets', 'issue', 'team/coalition.toml', '--key', 'team/node.key', '--sub', stranger, '--aud', 'memory', '-o', 'forged')
+    team.does('tickets', 'issue', 'team/coalition.toml', '--key', 'team/node.key', '--scope', 'read write', '--sub', stranger, '--aud', 'memory', '-o', 'forged')
     assert (ran := write('stranger', 'forged')).status == 0, ran
     for folder in 'carol-host', 'erin-host':
         team.does('society', 'admin', folder, 'founder', '--host', '--remove', '--timeout', PATIENCE)

@@ -88,7 +88,7 @@ def ticket_life(team):
 def replica(team):
     """a separate read replica serves a member, but nobody without a ticket"""
     peer, port = team.ask('key', 'new', 'replica.key')['peer'], free_port()
-    team.does('tickets', 'issue', FILE, '--key', 'team/node.key', '--sub', peer, '--aud', 'memory', '-o', 'replica.ticket')
+    team.does('tickets', 'issue', FILE, '--key', 'team/node.key', '--scope', 'read write', '--sub', peer, '--aud', 'memory', '-o', 'replica.ticket')
     (team.folder / 'replica.toml').write_text(
         f'key = "replica.key"\ndir = "replica"\nlisten = "127.0.0.1:{port}"\ntickets = ["replica.ticket"]\n'
         f'coalition = "{FILE}"\ncomponents = [{{ file = "team/memory.organism.toml", replica = true }}]\n')

@@ -219,7 +219,7 @@ def gated(_):
     with contextlib.ExitStack() as stack:
         with Running(folder, gated_file(folder)) as up:
             assert 'clause' in once(up.dir)[1]['refused', 'atlas']['text']
-            facts('tickets', 'issue', up.file, *signers(up), '--sub', facts('key', 'new', 'key')['peer'],
+            facts('tickets', 'issue', up.file, *signers(up), '--scope', 'read write', '--sub', facts('key', 'new', 'key')['peer'],
                   '--aud', 'atlas', '--days', 1, '-o', 'ticket')
             stack.enter_context(watching(up.dir, '--key', 'key', '--ticket', 'ticket', '--timeout', '1ms'))
             assert told(event='ticket')['action']

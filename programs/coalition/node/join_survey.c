@@ -455,7 +455,8 @@ int join_check_acls(const struct join_survey *s, const struct mk_peer *self, con
         if (ticket && !survey_has_ticket(dir, self, aud))
             mk_buf_printf(
                 &missing,
-                "\n  %s: coalition tickets issue FILE --key KEY --sub %s --aud %s -o %.8s.ticket",
+                "\n  %s: coalition tickets issue FILE --key KEY --sub %s --aud %s --scope "
+                "\"read write\" -o %.8s.ticket",
                 c->name, MK_HEX(self), MK_HEX(aud), MK_HEX(aud));
     }
     if (missing.n > 0)

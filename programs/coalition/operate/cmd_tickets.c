@@ -73,6 +73,8 @@ static void tickets_check_input(const struct tickets_input *in)
         wrong_usage("--aud is missing");
     if (requests && in->from != 0)
         wrong_usage("--from is for issue; a requested ticket is valid at once");
+    if ((issues || requests) && in->sub != NULL && in->scope == NULL)
+        wrong_usage("--scope is missing: may the bearer read, write, or \"read write\"?");
 }
 
 static void tickets_take_jti(const struct cli_option *o, const char *value)
@@ -98,8 +100,8 @@ static void tickets_parse(struct tickets_input *in, int argc, char **argv)
          "issue, request: a component of FILE by role, name or kind, or any stable id",
          .text = &in->aud},
         {"scope", 'c', "SCOPE",
-         "issue, request: read, write, or \"read write\" (default); in place of read, read:SURFACE "
-         "for each surface",
+         "issue, request: read, write, or \"read write\"; in place of read, read:SURFACE for each "
+         "surface",
          .text = &in->scope},
         {"days", 'd', "N", "issue, request: the lifetime, 1 to 90 days (default: 30)",
          .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX, .unit_ms = 24 * HOUR_MS},
