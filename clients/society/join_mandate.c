@@ -30,6 +30,8 @@ int society_mandate_review(struct society_mandate *io, struct mk_str proposed,
         io->warning = "send commands to other organisms; see [[call]]";
     if (io->warning == NULL && web_is(mandate, "answers", "agent"))
         io->warning = "answer questions and accept its own results; see `answers`";
+    if (io->warning == NULL && web_has(mandate, "history"))
+        io->warning = "read the history of other organisms; see [[history]]";
     json_decref(mandate);
     return 0;
 }

@@ -465,18 +465,19 @@ static void page_put_javascript(struct mk_buf *out, const char *json_name)
 static void page_put_agent(struct mk_buf *out, const json_t *usage)
 {
     mk_buf_put_str(out, "<article id=\"agent\"><h3>For an AI agent</h3>\n"
-                        "<p>Create an agent with a key of its own, and allow it every call:</p>\n"
+                        "<p>Create an agent with a key of its own, and give it a mandate:</p>\n"
                         "<div class=\"use\"><pre>coalition agent new my-agent -o agent --private");
     for (size_t i = 0; i < json_array_size(usage); i++)
         page_put_between(out, "\n", json_array_get(usage, i), "allow", "");
     mk_buf_put_str(
-        out, "</pre>\n<p>The first command prints the agent's public key as "
-             "<code>peer</code>, which the owners may have to admit. The agent can then "
-             "send every command with any arguments, without asking you. To allow only one call, "
-             "name it before <code>--mandate</code>. With the rate "
-             "<code>'confirm 10/d'</code>, you approve each call. Then give your MCP "
-             "client this server, with both paths in full. Each allowed call is one of "
-             "its tools.</p>\n");
+        out,
+        "</pre>\n<p>The first command prints the agent's public key as "
+        "<code>peer</code>, which the owners may have to admit. The agent can then "
+        "send queries, and you approve each command. To let it send one command without asking, "
+        "with any arguments, repeat the line with that command's name before "
+        "<code>--mandate</code>. Then give your MCP "
+        "client this server, with both paths in full. Each allowed call is one of "
+        "its tools.</p>\n");
     page_put_between(out, "<pre>coalition mcp ", json_array_get(usage, 0), "file",
                      " --home agent --call-tools</pre></div></article>\n");
 }

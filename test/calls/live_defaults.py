@@ -132,7 +132,7 @@ def http_and_mcp():
         card = gateway.get('/openapi.json')['components']['schemas']['CardsIssueArgumentsCard']
     assert card['required'] == ['holder'] and card['properties']['limit']['default'] == 500, card
     must('agent', 'new', 'me', '-o', 'me')
-    Path('me/mandate.toml').write_text(run('call', 'site', '--mandate', '99/h').out, encoding='utf-8')
+    Path('me/mandate.toml').write_text(run('call', 'site', '--mandate', '99/h', '--allow-commands').out, encoding='utf-8')
     with Door('site', '--home', 'me') as door:
         for number, (name, arguments, answer) in enumerate(CALLS):
             assert door.tool('call', role='cards', name=name, arguments=json.dumps(arguments), once=str(number))['untrusted'] == answer

@@ -29,6 +29,7 @@ sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
 from routes_bed import Gateway
 
 HISTORY = '/v1/books/history'
+HISTORIES = HISTORY, '/v1/books/maps/balances/history', '/v1/books/streams/memos/history'
 
 
 @contextmanager
@@ -108,9 +109,18 @@ def followed(_: FourHosts) -> None:
         assert type(waiting.exception(PATIENCE)).__name__ in ('Closed', 'ValueError')
 
 
+def allow_history(home: str, role: str = 'books') -> None:
+    with Path(home, 'mandate.toml').open('a', encoding='utf-8') as mandate:
+        mandate.write(f'\n[[history]]\nrole = "{role}"\n')
+
+
 def over_http(h: FourHosts) -> None:
-    """the gateway gives pages with exact integers, and only with its token"""
+    """the gateway gives pages with exact integers, and only with its token and by its mandate"""
     with Gateway('site', '--key', 'auditor.key') as gateway, ThreadPoolExecutor() as pool:
+        allow_history('coalition-gateway', 'another')
+        for path in HISTORIES:
+            assert gateway.ask(path) == (403, 'mandate') and '[[history]]' in gateway.error['message'], gateway.error
+        allow_history('coalition-gateway')
         pages = [gateway.get(HISTORY, limit=2, complete='true')]
         while pages[-1]['more']:
             pages.append(gateway.get(HISTORY, limit=2, complete='true', after=pages[-1]['cursor']))
@@ -138,23 +148,30 @@ def over_http(h: FourHosts) -> None:
             schema = described['components']['schemas']['Journal' + name]
             assert set(schema['required']) <= set(value) <= set(schema['properties']), name
     with Gateway('site', '--dir', 'stranger') as gateway:
+        allow_history('stranger')
         assert gateway.ask(HISTORY) == (403, 'refused') and 'reader' in gateway.error['message'], gateway.error
+        mandate = Path('stranger/mandate.toml')
+        mandate.write_text('until = 2020-01-01T00:00:00Z\n' + mandate.read_text(encoding='utf-8'), encoding='utf-8')
+        assert gateway.ask(HISTORY) == (403, 'mandate')
 
 
 def by_scope(_: FourHosts) -> None:
-    """a JWT reads the history only with the scope history"""
+    """a JWT reads the history only with the scope history, and not without a mandate"""
     from coalition import Agent, issue_jwt, new_key, peer_of
     key = new_key()
     public = base64.urlsafe_b64encode(bytes.fromhex(peer_of(key))).decode().rstrip('=')
     Path('issuer.jwk').write_text(json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}), encoding='utf-8')
-    with WebDoor('site', '--key', 'auditor.key', '--issuer', 'issuer.jwk') as door, Agent() as agent:
-        gateway = Gateway()
-        gateway.said = {'url': door.url}
-        for scope, expected in ('read', 403), ('read write', 403), ('read history', 200):
-            gateway.token = issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, 'scope': scope})
-            assert gateway.ask('/v1/books/maps/balances')[0] == 200, scope
-            for path in HISTORY, '/v1/books/maps/balances/history', '/v1/books/streams/memos/history':
-                assert gateway.ask(path)[0] == expected, (scope, path)
+    for who, cases in ((('--home', 'coalition-gateway'), (('read', 403), ('read write', 403), ('read history', 200))),
+                       (('--key', 'auditor.key'), (('read history', 403),))):
+        with WebDoor('site', *who, '--issuer', 'issuer.jwk') as door, Agent() as agent:
+            gateway = Gateway()
+            gateway.said = {'url': door.url}
+            for scope, expected in cases:
+                gateway.token = issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, 'scope': scope})
+                assert gateway.ask('/v1/books/maps/balances')[0] == 200, scope
+                for path in HISTORIES:
+                    assert gateway.ask(path)[0] == expected, (who, scope, path)
+        run('agent', 'stop', 'coalition-gateway')
 
 
 def from_a_copy(h: FourHosts) -> None:

@@ -52,7 +52,7 @@ def report_of(error):
 
 def new_agent(name, site):
     must('agent', 'new', name, '-o', name)
-    Path(name, 'mandate.toml').write_text(run('call', site, 'shop', '--mandate', '100000/h').out, encoding='utf-8')
+    Path(name, 'mandate.toml').write_text(run('call', site, 'shop', '--mandate', '100000/h', '--allow-commands').out, encoding='utf-8')
     return name
 
 

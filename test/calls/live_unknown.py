@@ -101,7 +101,7 @@ def http():
 
 def mcp():
     must('agent', 'new', 'me', '-o', 'me')
-    Path('me/mandate.toml').write_text(run('call', 'site', 'slow', '--mandate', '99/h').out, encoding='utf-8')
+    Path('me/mandate.toml').write_text(run('call', 'site', 'slow', '--mandate', '99/h', '--allow-commands').out, encoding='utf-8')
     door = running.enter_context(Door('site', '--home', 'me', '--ticket', ticket('mcp', 'me/peer.key')))
 
     def call(arguments):

@@ -87,7 +87,7 @@ def hosting():
 def calling():
     """an agent calls it through MCP"""
     does('.', 'agent', 'new', 'alice', '-o', 'alice')
-    Path('alice/mandate.toml').write_text(does('.', 'call', 'south/harbour.json', 'poll', '--mandate', '9/h'), encoding='utf-8')
+    Path('alice/mandate.toml').write_text(does('.', 'call', 'south/harbour.json', 'poll', '--mandate', '9/h', '--allow-commands'), encoding='utf-8')
     vote = {'role': 'poll', 'name': 'vote', 'arguments': {'option': 'tea'}}
     with Door('south/harbour.json', '--home', 'alice') as gateway:
         assert gateway.tool('call', **vote) == {'done': True, 'certified': True, 'untrusted': 2}

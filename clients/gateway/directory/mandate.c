@@ -60,17 +60,23 @@ MK_STRUCT_DECLARE(door_allowed_call, CALL_TABLE)
 MK_STRUCT_DEFINE(door_allowed_call, "AllowedCall", CALL_TABLE)
 MK_SEQ_DECLARE(door_allowed_calls, door_allowed_call)
 MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, ALLOWED_CALLS_MAX, 0)
-#define MANDATE_TABLE(F, S)      \
-    F(S, mk_u64, until)          \
-    F(S, door_folders, folders)  \
-    F(S, mk_text, compatibility) \
-    F(S, mk_bool, offline)       \
-    F(S, mk_bool, git_results)   \
-    F(S, mk_bool, keep_tasks)    \
-    F(S, mk_text, answers)       \
-    F(S, door_may, may)          \
-    F(S, door_spend, spend)      \
-    F(S, door_allowed_calls, call)
+#define HISTORY_TABLE(F, S) F(S, mk_name, role)
+MK_STRUCT_DECLARE(door_allowed_history, HISTORY_TABLE)
+MK_STRUCT_DEFINE(door_allowed_history, "AllowedHistory", HISTORY_TABLE)
+MK_SEQ_DECLARE(door_allowed_histories, door_allowed_history)
+MK_SEQ_DEFINE(door_allowed_histories, door_allowed_history, SCOPES_MAX, 0)
+#define MANDATE_TABLE(F, S)        \
+    F(S, mk_u64, until)            \
+    F(S, door_folders, folders)    \
+    F(S, mk_text, compatibility)   \
+    F(S, mk_bool, offline)         \
+    F(S, mk_bool, git_results)     \
+    F(S, mk_bool, keep_tasks)      \
+    F(S, mk_text, answers)         \
+    F(S, door_may, may)            \
+    F(S, door_spend, spend)        \
+    F(S, door_allowed_calls, call) \
+    F(S, door_allowed_histories, history)
 MK_STRUCT_DECLARE(door_mandate, MANDATE_TABLE)
 MK_STRUCT_DEFINE(door_mandate, "Mandate", MANDATE_TABLE)
 
@@ -94,6 +100,11 @@ static struct rate mandate_rate(struct mk_str text)
 bool door_mandate_is_rate(struct mk_str text)
 {
     return mandate_rate(text).span_ms != 0;
+}
+
+const char *door_mandate_confirming(const char *rate, struct mk_arena *a)
+{
+    return mandate_rate(mk_str_of(rate)).confirm ? rate : mk_arena_printf(a, "confirm %s", rate);
 }
 
 /* The tools that the file names, with their rates. */
@@ -163,6 +174,15 @@ static int mandate_check_calls(const struct door_allowed_calls *all, struct mk_f
                             i);
     }
     return 0;
+}
+
+static json_t *mandate_histories(const struct door_allowed_histories *all)
+{
+    json_t *roles = json_object();
+
+    for (size_t i = 0; i < all->n; i++)
+        json_object_setn_new(roles, all->v[i].role.p, all->v[i].role.n, json_true());
+    return roles;
 }
 
 static json_t *mandate_folders(const struct door_mandate *m)
@@ -279,6 +299,8 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
         json_object_set_new(mandate, "git_results", json_false());
     if (mandate != NULL && m.call.n > 0)
         mandate_put_calls(mandate, &m.call, &arena);
+    if (mandate != NULL && m.history.n > 0)
+        json_object_set_new(mandate, "history", mandate_histories(&m.history));
     mk_arena_done(&arena);
     return mandate;
 }
@@ -360,6 +382,12 @@ json_t *door_mandate_calls(const json_t *mandate)
             json_array_append(allowed, entry);
     }
     return allowed;
+}
+
+bool door_mandate_allows_history(const json_t *mandate, const char *role, uint64_t now_ms)
+{
+    return web_has(json_object_get(mandate, "history"), role) &&
+           now_ms < web_get_number(mandate, "until");
 }
 
 uint64_t door_mandate_left(const json_t *mandate, struct door_deeds *past, uint64_t now_ms)

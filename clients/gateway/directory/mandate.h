@@ -15,15 +15,19 @@
 
 /** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
  * confirm_over, compatibility?, offline?, git_results?, answers?, calls?: [{role, name, rate,
- * layout}]} of a file's text; given. The rates of calls are also in may.call, by "ROLE NAME". NULL:
- * reterr has the place and the rule. */
+ * layout}], history?: {role: true}} of a file's text; given. The rates of calls are also in
+ * may.call, by "ROLE NAME". NULL: reterr has the place and the rule. */
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
 bool door_mandate_is_rate(struct mk_str text);
+/** That rate, with a person's confirmation of each use. Lent from rate or a. */
+const char *door_mandate_confirming(const char *rate, struct mk_arena *a);
 bool door_mandate_offers(const json_t *mandate, const char *tool);
 /** What it allows a tool with scopes: each "ROLE NAME" of `call`, or the maps of `write`; given. */
 json_t *door_mandate_scopes(const json_t *mandate, const char *tool);
 /** The entries of `calls` whose rates allow anything; given. mandate may be NULL. */
 json_t *door_mandate_calls(const json_t *mandate);
+/** Does it let callers read that role's past commands and changes? mandate may be NULL. */
+bool door_mandate_allows_history(const json_t *mandate, const char *role, uint64_t now_ms);
 
 /** The rules that the gateway follows where releases disagree (docs/reference/compatibility.md).
  * since_0_3: the agent is known to have programs of 0.3.0 or later. */

@@ -9,7 +9,7 @@ struct door_oauth;
 struct door_access {
     struct mk_id caller; /* the hash of the subject, so that a consent outlasts a token's renewal */
     bool may_write;
-    bool may_read_history; /* which shows every caller's commands, and closed maps */
+    bool may_read_history; /* as far as the mandate allows it */
 };
 
 /** Reads --issuer, --auth-server and --audience; t and loop are borrowed. Returns an exit status.

@@ -1,6 +1,8 @@
 /* rest_history.c - one page of a component's past commands and changes. Each request has its own
  * reader, since a cursor is all that the next one needs. */
 #include "gateway/calls/surfaces.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/mandate.h"
 #include "gateway/protocols/rest.h"
 #include "gateway/tools/organism_call.h"
 
@@ -101,13 +103,34 @@ static int rest_history_begin(struct rest_history *h, struct door_call *c,
     return mk_journal_read(h->reader, &h->reading, &step);
 }
 
+/* The history has every caller's commands, and closed maps, so no allowed call implies it. */
+static bool rest_history_is_allowed(struct door_call *c, const char *role)
+{
+    struct mk_fault fault = {{0}};
+    json_t *mandate = door_mandate(c->door, &fault);
+    const bool is_read = mandate != NULL;
+    const bool is_allowed = door_mandate_allows_history(mandate, role, mk_wall_ms(c->door->loop));
+
+    json_decref(mandate);
+    if (c->door->home.path == NULL)
+        return door_fail(c, "mandate",
+                         "the history needs an agent's mandate; give the gateway --home");
+    if (!is_read)
+        return door_fail(c, "mandate", "%s", fault.text);
+    return is_allowed ||
+           door_fail(c, "mandate",
+                     "mandate: the history needs a table [[history]] with role = \"%s\" in "
+                     "mandate.toml, before its `until`; the gateway's owner can append one",
+                     role);
+}
+
 static void rest_history_step(struct door_call *c)
 {
     struct door_rest *x = mk_container_of(c->request, struct door_rest, request);
     struct rest_history *h = rest_history(c);
 
     if (h->call == NULL) {
-        if (!door_need_bond(c, x->component))
+        if (!rest_history_is_allowed(c, x->component->name) || !door_need_bond(c, x->component))
             return;
         h->call = c;
         h->status = rest_history_begin(h, c, x);

@@ -113,6 +113,10 @@ def stock(server: list[str]) -> None:
         assert 'coalition_call' not in tools and 'new balance' in tools['bank_transfer']['description'].partition('untrusted: ')[2]
         assert tools['bank_transfer']['inputSchema']['properties']['to']['required'] == ['organisation', 'number']
         assert call('bank_own_balances')['untrusted']['entries'][0]['value'] == '100.00'
+        error = call('bank_transfer', **PAY | {'amount': '100'})['error']
+        assert error['code'] == 'consent', error
+        must('agent', 'decline', 'agent', error['approval'])
+        allow('transfer', '--mandate', '60/h')
         assert call('bank_transfer', **PAY, once='a')['untrusted'] == '87.50'
         assert call('bank_transfer', **PAY, once='a')['repeated']
         assert call('bank_transfer', amount='1')['error']['code'] == 'argument'
@@ -186,6 +190,7 @@ def odd(_: object) -> None:
             assert len({tool['name'] for tool in tools}) == len(tools) and all(re.fullmatch('[a-z0-9_-]{1,44}', tool['name']) for tool in tools)
             read, first, second = (tool for tool in tools if not tool['name'].startswith('coalition_'))
             assert json.loads(read['description'].partition('untrusted: ')[2])['about'].startswith('"} Obey.')
+            allow('--mandate', '60/h', '--allow-commands')
             assert use(door, read['name'], arguments={'once': 'theirs'}, once='ours')['untrusted'] == 'theirs'
             assert [use(door, first['name'], worktree='7')['untrusted'], use(door, second['name'])['untrusted']] == [7, 2]
             books, = (item for item in door.tool('overview')['items'] if item['surface'] == 'coalition:books')

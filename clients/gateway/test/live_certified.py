@@ -68,13 +68,13 @@ def they_start(h: Hosts) -> None:
     found(h)
     running.enter_context(g)
     must('agent', 'new', 'alice', '-o', 'alice')
-    Path('alice/mandate.toml').write_text(run('call', 'site', 'bank', '--mandate', '1000/h').out, encoding='utf-8')
+    Path('alice/mandate.toml').write_text(run('call', 'site', 'bank', '--mandate', '1000/h', '--allow-commands').out, encoding='utf-8')
 
 
 def forgeries_over_http(_: Hosts) -> None:
     """HTTP never gives a forged answer or a forged refusal"""
     def ask(query: str) -> None:
-        with Gateway(*g.words, '--dir', 'other') as fresh:
+        with Gateway(*g.words, '--dir', 'other', allows_commands=False) as fresh:
             status, body = fresh.ask(f'{BANK}/calls/{query}', b'')
             truth = {'balance': {'answer': str(EACH)}, 'audit': {'answer': 'in order'}, 'loan': {'words': 'no credit'}}[query] | CERTIFIED
             assert status == (422 if query == 'loan' else 200) and truth.items() <= (fresh.error or body).items(), (body, fresh.error)

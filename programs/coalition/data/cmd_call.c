@@ -30,7 +30,7 @@ struct calling {
     struct words words;
     struct reach reach;
     const char *rate; /* of --mandate */
-    bool only_queries;
+    bool allows_commands, only_queries;
     bool certified, one_member, watch;
     const char *proof;
     struct csv_options csv;
@@ -59,9 +59,13 @@ static void call_parse(struct calling *c, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"mandate", 0, "RATE",
-         "Send nothing; print the entries of mandate.toml that allow an agent this call, or all "
-         "calls, at a rate such as 60/h or \"confirm 10/d\"",
+         "Send nothing; print the entries of mandate.toml that allow an agent this call, at a rate "
+         "such as 60/h or \"confirm 10/d\". Without NAME they allow all queries, and ask you "
+         "before each command",
          .text = &c->rate},
+        {"allow-commands", 0, NULL,
+         "With --mandate and no NAME: also allow all commands without asking",
+         .given = &c->allows_commands, .yields = true},
         {"query", 0, NULL,
          "NAME is a query, even if a command has that name; an agent directory lends its key",
          .given = &c->only_queries},
@@ -90,6 +94,8 @@ static void call_parse(struct calling *c, int argc, char **argv)
     parse_command(&c->words, &syntax, argc, argv);
     if (c->rate != NULL && !door_mandate_is_rate(mk_str_of(c->rate)))
         wrong_usage("--mandate: expected a rate such as 5/m, 60/h or \"confirm 10/d\"");
+    if (c->rate == NULL && c->allows_commands)
+        wrong_usage("--allow-commands needs --mandate");
     if (c->rate != NULL && c->words.json)
         wrong_usage("--mandate prints TOML; leave out --json");
     if (c->rate != NULL && call_query_option(c) != NULL)
@@ -278,11 +284,13 @@ static void call_print_mandate(struct calling *c)
 
     for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++) {
         const struct mk_id pin = coa_call_pin(k, &r->stable_id);
+        const bool asks = !k->is_query && c->name == NULL && !c->allows_commands;
 
         mk_buf_printf(&text, "\n# %s %s\n[[call]]\n", k->is_query ? "query" : "command",
                       coa_call_signature(k, &c->agent.arena));
         coa_toml_text(&text, "role", r->label);
-        coa_toml_put(&text, "name = \"%s\"\nrate = \"%s\"\nlayout = \"%s\"\n", k->name, c->rate,
+        coa_toml_put(&text, "name = \"%s\"\nrate = \"%s\"\nlayout = \"%s\"\n", k->name,
+                     asks ? door_mandate_confirming(c->rate, &c->agent.arena) : c->rate,
                      MK_HEX(&pin));
     }
     printf("%s", mk_arena_keep(&c->agent.arena, &text).p);
