@@ -79,8 +79,9 @@ static int keep_journal(struct mk_node *node, const struct kv_committee *c, unsi
     if (keepers == NULL || strchr(keepers, '0' + (int)index) == NULL)
         return 0;
     kv_group_init(&g, c, 0);
-    return mk_node_keep_journal(node, &g.deployment,
-                                &(struct mk_journal_readers){.is_public = true}, reterr);
+    return mk_node_keep_journal(
+        node, &g.deployment, &(struct mk_journal_options){{.is_public = true}, .is_chosen = true},
+        reterr);
 }
 
 int main(int argc, char **argv)

@@ -132,7 +132,8 @@ def on_raft(bench: Bench, text: str) -> Path:
 
 
 class Up(Servers):
-    """`coalition up` with these arguments. `run` is its directory, and `ready` the event of that name.
+    """`coalition up` with these arguments, and no journal, whose cost has rows of its own.
+    `run` is its directory, and `ready` the event of that name.
     `program` starts an organism's own program instead."""
 
     def __init__(self, bench: Bench, *args: object, program: Sequence[str] = ()) -> None:
@@ -142,7 +143,7 @@ class Up(Servers):
         self.member_pids: list[int] = []
 
     def start(self) -> None:
-        p = subprocess.Popen([*self.program, 'up', *map(str, self.args), '--dir', str(self.run), '--json'],
+        p = subprocess.Popen([*self.program, 'up', *map(str, self.args), '--no-journal', '--dir', str(self.run), '--json'],
                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
         self.processes.append(p)
         for line in p.stdout or []:

@@ -45,7 +45,7 @@ class Hosts(Servers):
         self.tool('compose', 'coalition', 'all', 'calm.toml', 'flooded.toml', '--module', 'atlas', *common, '-o', 'all.json')
         for node in nodes:
             self.started.append(node)
-            self.tool('host', 'start', 'all.json', '--dir', node, '--no-systemd', '--timeout', 1, '--accept-code', code)
+            self.tool('host', 'start', 'all.json', '--dir', node, '--no-systemd', '--no-journal', '--timeout', 1, '--accept-code', code)
         self.await_organism('calm')
         self.await_organism('flooded')
         for _ in range(ENTRIES // FILL):

@@ -1,90 +1,305 @@
 /* node_journal.c - see node_journal.h. */
 #include "host/node_journal.h"
+#include "known_services.h"
 
 #include <coalition/modules.h>
 #include <internal/authored.h>
+#include <internal/calls.h>
+#include <internal/kept.h>
 #include <mosaik/files.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
-static void journal_read(struct node_journal *j, struct mk_bytes text)
+/* --- the earlier organisms ---------------------------------------------------------------------
+ */
+
+static struct coa_names journal_parse_names(struct mk_str text, struct mk_arena *a)
 {
-    mk_arena_done(&j->arena);
-    j->text = mk_hash(text);
-    j->settings = coa_journal_settings_read(text, &j->arena);
+    MK_AUTO_VEC(struct mk_str, names);
+
+    while (text.n > 0)
+        MK_VEC_PUSH(&names, mk_arena_str(a, mk_str_cut(&text, '\n')));
+    return (struct coa_names){names.n > 0 ? MK_VEC_KEEP(&names, a) : NULL, names.n};
 }
 
-void node_journal_open(struct node_journal *ret, struct host_io *io, const char *config,
-                       struct mk_bytes text)
+/* The text of their file. Without a node, the log is not looked into, and all organisms count. */
+static struct mk_bytes journal_list_earlier(struct host_io *io, struct mk_node *node,
+                                            const char *config, struct mk_arena *a)
 {
-    *ret = (struct node_journal){io, config};
-    journal_read(ret, text);
-    if (ret->settings.is_kept &&
-        io_has(io, mk_files_beside(&ret->arena, config, MK_STR("membership.json")))) {
-        ret->settings.is_kept = false;
-        io_log_warning(io, "journal", "remove `journal` from the node file",
-                       NODE_JOURNAL_NOT_IN_SOCIETY);
+    MK_AUTO(present_done) struct present p = {};
+    MK_AUTO_BUF(text);
+
+    /* An organism whose file cannot be read is left out, and so gives nobody a right. */
+    (void)present_load(io, &p, config, NULL);
+    for (const struct present_component *c = p.v; c < p.v + p.n; c++) {
+        if (c->kind == NULL && !c->replica && strchr(c->name, '\n') == NULL &&
+            (node == NULL || mk_node_has_stored(node, &c->deployment)))
+            mk_buf_printf(&text, "%s\n", c->name);
     }
+    return mk_arena_bytes(a, mk_buf_bytes(&text));
 }
+
+/* With a node, it also stores them if nobody has yet. */
+static struct coa_names journal_load_earlier(struct host_io *io, struct mk_node *node,
+                                             const char *config, const char *dir,
+                                             struct mk_arena *a)
+{
+    const char *path = mk_files_join(a, dir, MK_STR(NODE_JOURNAL_EARLIER_FILE));
+    struct mk_fault why = {{0}};
+    struct mk_bytes text = {0};
+
+    if (io_has(io, path)) {
+        if (io_load(io, a, path, &text, &why) != 0)
+            io_warn(io, "%s", why.text);
+        return journal_parse_names(mk_bytes_str(text), a);
+    }
+    if (node != NULL ? mk_node_has_stored(node, NULL)
+                     : io_has(io, mk_files_join(a, dir, MK_STR("log"))))
+        text = journal_list_earlier(io, node, config, a);
+    if (node != NULL && mk_files_write(io->files, path, 0, text, &why) != 0)
+        io_log_warning(io, "journal",
+                       "an organism that begins now will keep no journal after a restart, unless "
+                       "the node file asks for one",
+                       why.text);
+    return journal_parse_names(mk_bytes_str(text), a);
+}
+
+static bool journal_is_earlier(struct coa_names earlier, struct mk_str name)
+{
+    for (size_t i = 0; i < earlier.n; i++) {
+        if (mk_str_eq(earlier.v[i], name))
+            return true;
+    }
+    return false;
+}
+
+static struct coa_journal_settings
+journal_narrow_readers(struct coa_journal_settings s, struct coa_names earlier, struct mk_arena *a)
+{
+    const struct mk_journal_readers wide = s.wide_readers;
+
+    s.wide_readers = (struct mk_journal_readers){0};
+    for (size_t i = 0; i < earlier.n && (wide.is_public || wide.n > 0); i++) {
+        struct mk_journal_readers *readers = &coa_journal_edit(&s, earlier.v[i], a)->readers;
+
+        if (wide.is_public)
+            *readers = wide;
+        for (size_t k = 0; k < wide.n; k++)
+            coa_journal_add_reader(readers, &wide.v[k], a);
+    }
+    return s;
+}
+
+static struct node_journals journal_load(struct host_io *io, struct mk_node *node,
+                                         const char *config, const char *dir, struct mk_bytes text,
+                                         struct mk_arena *a)
+{
+    const struct coa_names earlier = journal_load_earlier(io, node, config, dir, a);
+
+    return (struct node_journals){
+        journal_narrow_readers(coa_journal_settings_read(text, a), earlier, a), earlier,
+        io_has(io, mk_files_beside(a, config, MK_STR("membership.json")))};
+}
+
+struct node_journals node_journals_load(struct host_io *io, const char *config, struct mk_arena *a)
+{
+    MK_AUTO(coa_node_file_done) struct coa_node_file file = {};
+    struct mk_fault unused;
+    struct mk_bytes text;
+
+    if (io_load(io, a, config, &text, &unused) != 0)
+        return (struct node_journals){0};
+    if (coa_node_file_parse(&file, config, text, NULL) != 0) /* its owner is replacing it */
+        return (struct node_journals){
+            journal_narrow_readers(coa_journal_settings_read(text, a), (struct coa_names){0}, a)};
+    return journal_load(io, NULL, config, mk_files_beside(a, config, file.dir), text, a);
+}
+
+/* --- the decision ------------------------------------------------------------------------------
+ */
 
 /* Any other machine that erases is noticed when it first does (src/node/journal/keeper.c). */
-static bool journal_is_of_eraser(const struct mk_component_options *o)
+static bool journal_is_of_eraser(const char *type)
 {
     static const char *const types[] = {"agent", "board", "workspace"};
 
-    for (size_t i = 0; o->type != NULL && i < MK_COUNT(types); i++) {
-        if (strcmp(o->type, types[i]) == 0)
+    for (size_t i = 0; i < MK_COUNT(types); i++) {
+        if (strcmp(type, types[i]) == 0)
             return true;
     }
-    return mk_collections_will_erase(mk_machine_innermost(o->machine));
+    return false;
+}
+
+static enum coa_journal_choice journal_choice_of(const struct node_journals *j, struct mk_str name)
+{
+    const enum coa_journal_choice own = coa_journal_of(&j->stated, name).keep;
+
+    return own != COA_JOURNAL_UNSTATED ? own : j->stated.keep;
 }
 
 /* A coalition's modules tick and renew cards, so their journals would grow while nobody uses them.
  */
-static bool journal_is_of_module(const struct mk_component_options *o)
+static bool journal_is_wanted(const struct node_journals *j, struct mk_str name, const char *type,
+                              bool has_stream)
 {
+    const enum coa_journal_choice choice = journal_choice_of(j, name);
     enum coa_module_kind kind;
 
-    return o->type != NULL && coa_module_kind_of(&kind, mk_str_of(o->type)) == 0;
+    if (j->is_society || coa_module_kind_of(&kind, mk_str_of(type)) == 0)
+        return false;
+    if (choice != COA_JOURNAL_UNSTATED)
+        return choice == COA_JOURNAL_ON;
+    if (journal_is_earlier(j->earlier, name))
+        return false;
+    return strcmp(type, "collections") == 0 ? has_stream
+                                            : coa_service_of(coa_services, mk_str_of(type)) == NULL;
+}
+
+bool node_journals_cover(const struct node_journals *j, const struct present_component *c)
+{
+    const struct coa_service *service = coa_organism_interface(c->organism);
+    const char *type = service != NULL ? service->type : ""; /* one that this program lacks */
+    bool has_stream = false;
+
+    if (c->organism == NULL || c->replica || journal_is_of_eraser(type))
+        return false;
+    for (unsigned i = 0; i < c->organism->n_declared; i++)
+        has_stream |= c->organism->declared[i].kind == MK_SURFACE_STREAM;
+    return journal_is_wanted(j, mk_str_of(c->name), type, has_stream);
+}
+
+/* --- in words ----------------------------------------------------------------------------------
+ */
+
+/* As in components.c, the node file's takes the place of the published one. */
+static struct mk_str journal_promised_retention(const struct present *p,
+                                                const struct present_component *c,
+                                                struct mk_arena *a)
+{
+    const struct generations *g = &p->generations;
+    enum coa_module_kind kind;
+
+    for (size_t i = 0; i < g->node.n_components; i++) {
+        const struct coa_node_component *x = &g->node.components[i];
+
+        if (x->retention.p != NULL && (c->kind == NULL || mk_str_is(x->component, c->kind)) &&
+            strcmp(mk_files_beside(a, g->config, x->file), c->stated) == 0)
+            return x->retention;
+    }
+    if (c->organism != NULL)
+        return c->organism->notes.retention;
+    return coa_module_kind_of(&kind, mk_str_of(c->name)) == 0 ? c->opened->modules[kind].retention
+                                                              : (struct mk_str){0};
+}
+
+const char *node_journals_describe(const struct present *p, const struct present_component *c,
+                                   struct mk_arena *a)
+{
+    const struct node_journals j = node_journals_load(p->generations.io, p->generations.config, a);
+    const char *streams =
+        coa_kept_streams(c->organism, coa_service_of(coa_known_services(), mk_str_of(c->name)),
+                         journal_promised_retention(p, c, a), a);
+    const char *also = streams != NULL ? mk_arena_printf(a, ", and %s", streams) : "";
+
+    return node_journals_cover(&j, c)
+               ? mk_arena_printf(a, "a journal of every command and change, the present data%s",
+                                 also)
+               : mk_arena_printf(a, "no journal; only the present data%s", also);
+}
+
+/* --- a running node ----------------------------------------------------------------------------
+ */
+
+static void journal_read_readers(struct node_journal *j, struct mk_bytes text)
+{
+    struct coa_journal_settings s;
+
+    mk_arena_done(&j->now_arena);
+    s = coa_journal_settings_read(text, &j->now_arena);
+    j->text = mk_hash(text);
+    j->has_wide_readers = s.wide_readers.is_public || s.wide_readers.n > 0;
+    j->now = journal_narrow_readers(s, j->at_start.earlier, &j->now_arena);
+}
+
+void node_journal_open(struct node_journal *ret, struct host_io *io, struct mk_node *node,
+                       const char *config, const char *dir, struct mk_bytes text)
+{
+    *ret = (struct node_journal){io, config};
+    ret->at_start = journal_load(io, node, config, dir, text, &ret->arena);
+    journal_read_readers(ret, text);
+    if (ret->at_start.is_society && ret->at_start.stated.keep == COA_JOURNAL_ON)
+        io_log_warning(io, "journal", "remove `journal` from the node file",
+                       NODE_JOURNAL_NOT_IN_SOCIETY);
+}
+
+static void journal_note_member(struct node_journal *j, const struct mk_component_options *o)
+{
+    for (size_t i = 0; i < j->members.n; i++) {
+        if (mk_id_eq(&j->members.v[i].deployment, &o->deployment))
+            return;
+    }
+    MK_VEC_PUSH(&j->members,
+                (struct node_journal_member){o->deployment, mk_arena_str(&j->arena, o->label)});
+    if (j->has_wide_readers && !journal_is_earlier(j->at_start.earlier, o->label))
+        io_log(j->io,
+               &(struct mk_log_line){"journal", o->label, .warning = true,
+                                     .text = "`journal_readers` does not apply to it; name its own "
+                                             "readers with `coalition host journal`"});
 }
 
 /* The committee needs this member more than anybody needs its journal, so it runs without one. */
 void node_journal_keep(struct node_journal *j, struct mk_node *node,
                        const struct mk_component_options *o)
 {
+    const struct mk_journal_options wanted = {
+        coa_journal_of(&j->now, o->label).readers,
+        .is_chosen = journal_choice_of(&j->at_start, o->label) == COA_JOURNAL_ON};
+    const char *type = o->type != NULL ? o->type : "";
     struct mk_fault why = {{0}};
+    bool has_stream = false;
 
-    if (!j->settings.is_kept || o->replica || journal_is_of_module(o))
+    if (j->io == NULL || o->replica)
         return;
-    if (journal_is_of_eraser(o))
+    for (unsigned i = 0; i < o->machine->ops->n_surfaces; i++)
+        has_stream |= o->machine->ops->surfaces[i].kind == MK_SURFACE_STREAM;
+    if (!journal_is_wanted(&j->at_start, o->label, type, has_stream))
+        return;
+    if (journal_is_of_eraser(type) || mk_collections_will_erase(mk_machine_innermost(o->machine)))
         io_log(j->io, &(struct mk_log_line){"journal", o->label, .warning = true,
                                             .text = "it keeps no journal, because its service "
                                                     "promises that erased texts leave the disk"});
-    else if (mk_node_keep_journal(node, &o->deployment, &j->settings.readers, &why) != 0)
+    else if (mk_node_keep_journal(node, &o->deployment, &wanted, &why) != 0)
         io_log_warning(j->io, "journal", "no journal is kept until you fix this and restart",
                        why.text);
+    else
+        journal_note_member(j, o);
 }
 
-/* A file that has become invalid names no readers. Only a start turns the journal on or off. */
+/* A file that has become invalid names no readers. Only a start turns a journal on or off. */
 void node_journal_follow(struct node_journal *j, struct mk_node *node)
 {
-    struct mk_arena arena = {0};
+    MK_AUTO_ARENA(arena);
     struct mk_fault unused;
     struct mk_bytes text;
+    struct mk_id hash;
 
-    if (j->settings.is_kept && io_load(j->io, &arena, j->config, &text, &unused) == 0) {
-        const struct mk_id hash = mk_hash(text);
+    if (j->io == NULL || io_load(j->io, &arena, j->config, &text, &unused) != 0)
+        return;
+    hash = mk_hash(text);
+    if (mk_id_eq(&hash, &j->text))
+        return;
+    journal_read_readers(j, text);
+    for (size_t i = 0; i < j->members.n; i++) {
+        const struct coa_journal x = coa_journal_of(&j->now, j->members.v[i].name);
 
-        if (!mk_id_eq(&hash, &j->text)) {
-            journal_read(j, text);
-            j->settings.is_kept = true;
-            mk_node_set_journal_readers(node, &j->settings.readers);
-        }
+        mk_node_set_journal_readers(node, &j->members.v[i].deployment, &x.readers);
     }
-    mk_arena_done(&arena);
 }
 
 void node_journal_done(struct node_journal *j)
 {
+    mk_vec_done(&j->members);
     mk_arena_done(&j->arena);
+    mk_arena_done(&j->now_arena);
 }

@@ -158,7 +158,8 @@ static int running_start_entries(struct running *r, struct mk_fault *fault)
 
     if (io_load(r->io, &r->arena, r->config, &text, &unused) == 0) {
         r->budgets = coa_budgets_read(text, &r->arena);
-        node_journal_open(&r->journal, r->io, r->config, text);
+        node_journal_open(&r->journal, r->io, r->node, r->config,
+                          mk_files_beside(&r->arena, r->config, r->file->dir), text);
     }
     for (size_t i = 0; rv == 0 && i < r->file->n_components; i++) {
         if (node_code_is_ready(r->code, &r->file->components[i], /* of_release= */ false))

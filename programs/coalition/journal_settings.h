@@ -1,5 +1,5 @@
-/* journal_settings.h - the option --journal, and the keys of a node file that it stands for. An int
- * is a status, after a complaint. */
+/* journal_settings.h - the options --journal and --no-journal, and the keys of a node file that
+ * they stand for. An int is a status, after a complaint. */
 #ifndef PROGRAMS_JOURNAL_SETTINGS_H
 #define PROGRAMS_JOURNAL_SETTINGS_H
 
@@ -8,21 +8,31 @@
 #include <internal/journaling.h>
 #include <internal/peer_status.h>
 
+struct journal_words {
+    bool on, off;
+};
+
 /* clang-format off */
-#define JOURNAL_OPTION(variable) \
-    {"journal", 0, NULL, "Keep each organism's commands and changes on disk, for `history`", \
-     .given = (variable), .yields = true}
+#define JOURNAL_OPTIONS(words) \
+    {"journal", 0, NULL, "Keep a journal of every organism, also of included services", \
+     .given = &(words)->on, .yields = true}, \
+    {"no-journal", 0, NULL, "Keep no journal, so that streams lose their oldest items for good", \
+     .given = &(words)->off, .yields = true}
 /* clang-format on */
 
-/** Those of that node file, in a; none if it is missing. */
-struct coa_journal_settings journal_load(const char *config, struct mk_arena *a);
+/** wrong_usage() if they contradict each other. */
+void journal_check_words(struct journal_words words);
+/** Those of that node file with the words applied, in a; the file may be missing. */
+struct coa_journal_settings journal_load(const char *config, struct journal_words words,
+                                         struct mk_arena *a);
+/** Makes that choice for every organism, also for later ones. */
+void journal_choose_for_all(struct coa_journal_settings *io, bool keeps);
 /** Sets them in a node file's text. A key that has its value already is left as it is. */
 int journal_put(struct mk_buf *io, const struct coa_journal_settings *s);
-/** Sets `journal` in a node file, and adds the reader unless that is NULL. It restarts nothing. */
-int journal_turn_on(const char *config, const struct mk_peer *reader);
-/** Adds a reader that is not among them; the list is lent from a. */
-void journal_add_reader(struct mk_journal_readers *io, const struct mk_peer *peer,
-                        struct mk_arena *a);
+/** Applies the words to a node file. --journal also makes `reader` one of `organism`, unless that
+ * is NULL. It restarts nothing. */
+int journal_apply_words(const char *config, struct journal_words words, const char *organism,
+                        const struct mk_peer *reader);
 /** Refuses the node file of a society. */
 [[nodiscard]] int journal_check_allowed(const char *config);
 

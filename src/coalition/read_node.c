@@ -1,6 +1,7 @@
 /* read_node.c - the node file: what runs in one process; and which kind a file is. */
 #include <coalition/file.h>
 #include <internal/budgets.h>
+#include <internal/cleanup.h>
 #include <internal/journaling.h>
 #include <internal/node_program.h>
 #include <internal/origins.h>
@@ -364,41 +365,84 @@ static int node_check_origins(struct reader *r, const struct coa_tree *n, const 
     return node_read_origins(r, &(struct mk_origins){0}, n);
 }
 
+static int node_read_journal_choice(struct reader *r, const struct coa_tree *n,
+                                    const struct field *f, void *ret)
+{
+    bool keeps = false;
+
+    MK_TRY(coa_read_bool(r, n, f, &keeps));
+    *(enum coa_journal_choice *)ret = keeps ? COA_JOURNAL_ON : COA_JOURNAL_OFF;
+    return 0;
+}
+
 static int node_check_journal(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
 {
     (void)ret;
-    return coa_read_bool(r, n, f, &(bool){false});
+    return node_read_journal_choice(r, n, f, &(enum coa_journal_choice){0});
 }
 
-static int node_read_journal_readers(struct reader *r, struct mk_journal_readers *ret,
-                                     const struct coa_tree *n)
+static int node_read_journal_readers(struct reader *r, const struct coa_tree *n,
+                                     const struct field *f, void *ret)
 {
+    struct mk_journal_readers *readers = ret;
     struct mk_peer *v;
     int rv = 0;
 
+    (void)f;
     if (n->kind == TOML_TEXT && mk_str_eq(n->text, MK_STR("everyone"))) {
-        *ret = (struct mk_journal_readers){.is_public = true};
+        *readers = (struct mk_journal_readers){.is_public = true};
         return 0;
     }
     if (n->kind != TOML_ARRAY || n->n > MK_JOURNAL_READERS_MAX)
-        return coa_reader_fail(r, n->at,
-                               "journal_readers is \"everyone\", or a list of at most %u peers",
-                               MK_JOURNAL_READERS_MAX);
+        return coa_reader_fail(
+            r, n->at, "a journal's readers are \"everyone\", or a list of at most %u peers",
+            MK_JOURNAL_READERS_MAX);
     v = mk_arena_take(r->arena, (n->n + 1) * sizeof *v);
     for (size_t i = 0; rv == 0 && i < n->n; i++)
         rv = coa_read_peer(r, &n->children[i], NULL, &v[i]);
     if (rv == 0)
-        *ret = (struct mk_journal_readers){.v = v, .n = n->n};
+        *readers = (struct mk_journal_readers){.v = v, .n = n->n};
     return rv;
 }
 
 static int node_check_journal_readers(struct reader *r, const struct coa_tree *n,
                                       const struct field *f, void *ret)
 {
+    (void)ret;
+    return node_read_journal_readers(r, n, f, &(struct mk_journal_readers){0});
+}
+
+static int node_read_journals(struct reader *r, struct coa_journal_settings *io,
+                              const struct coa_tree *n)
+{
+    static const struct field fields[] = {
+        TEXT(struct coa_journal, "name", name, true),
+        {"keep", node_read_journal_choice, offsetof(struct coa_journal, keep), false},
+        {"readers", node_read_journal_readers, offsetof(struct coa_journal, readers), false},
+    };
+    const struct coa_journal *all;
+    void *v = NULL;
+    size_t count = 0;
+
+    MK_TRY(coa_read_tables(r, n, "journals", 1024, FIELDS(fields), sizeof *all, &v, &count));
+    all = v;
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; k < i; k++)
+            if (mk_str_eq(all[i].name, all[k].name))
+                return coa_reader_fail(r, n->children[i].at,
+                                       "an earlier journal has the same name; remove one of them");
+    io->v = v;
+    io->n = count;
+    return 0;
+}
+
+static int node_check_journals(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               void *ret)
+{
     (void)f;
     (void)ret;
-    return node_read_journal_readers(r, &(struct mk_journal_readers){0}, n);
+    return node_read_journals(r, &(struct coa_journal_settings){0}, n);
 }
 
 static const struct field node_fields[] = {
@@ -424,6 +468,7 @@ static const struct field node_fields[] = {
     {"budgets", node_check_budgets, 0, false},
     {"origins", node_check_origins, 0, false},
     {"journal", node_check_journal, 0, false},
+    {"journals", node_check_journals, 0, false},
     {"journal_readers", node_check_journal_readers, 0, false},
     {"program", node_check_program, 0, false},
     {"wasmtime", node_check_engine, 0, false, 1, 4096},
@@ -528,14 +573,57 @@ struct coa_journal_settings coa_journal_settings_read(struct mk_bytes text, stru
     struct reader r = {.file = "", .arena = a};
     struct coa_journal_settings all = {0};
     const struct coa_tree *kept = node_find_key(text, "journal", a);
+    const struct coa_tree *journals = node_find_key(text, "journals", a);
     const struct coa_tree *readers = node_find_key(text, "journal_readers", a);
 
     if (kept != NULL)
-        (void)coa_read_bool(&r, kept, NULL, &all.is_kept);
+        (void)node_read_journal_choice(&r, kept, NULL, &all.keep);
+    if (journals != NULL)
+        (void)node_read_journals(&r, &all, journals);
     if (readers != NULL)
-        (void)node_read_journal_readers(&r, &all.readers, readers);
+        (void)node_read_journal_readers(&r, readers, NULL, &all.wide_readers);
     coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
     return all;
+}
+
+struct coa_journal coa_journal_of(const struct coa_journal_settings *s, struct mk_str name)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (mk_str_eq(s->v[i].name, name))
+            return s->v[i];
+    }
+    return (struct coa_journal){name};
+}
+
+struct coa_journal *coa_journal_edit(struct coa_journal_settings *io, struct mk_str name,
+                                     struct mk_arena *a)
+{
+    struct coa_journal *v;
+
+    for (size_t i = 0; i < io->n; i++) {
+        if (mk_str_eq(io->v[i].name, name))
+            return &io->v[i];
+    }
+    v = mk_arena_take(a, (io->n + 1) * sizeof *v);
+    for (size_t i = 0; i < io->n; i++)
+        v[i] = io->v[i];
+    v[io->n] = (struct coa_journal){mk_arena_str(a, name)};
+    io->v = v;
+    return &v[io->n++];
+}
+
+void coa_journal_add_reader(struct mk_journal_readers *io, const struct mk_peer *peer,
+                            struct mk_arena *a)
+{
+    struct mk_peer *v;
+
+    if (io->is_public || mk_peer_among(peer, io->v, io->n))
+        return;
+    v = mk_arena_take(a, (io->n + 1) * sizeof *v);
+    for (size_t i = 0; i < io->n; i++)
+        v[i] = io->v[i];
+    v[io->n++] = *peer;
+    io->v = v;
 }
 
 uint32_t coa_budget_of(struct coa_budgets all, struct mk_str name)

@@ -7,6 +7,7 @@
 
 MK_STRUCT_DEFINE(mk_journal_question, "JournalQuestion", MK_JOURNAL_QUESTION_TABLE)
 MK_STRUCT_DEFINE(mk_journal_drop_request, "JournalDropRequest", MK_JOURNAL_DROP_REQUEST_TABLE)
+MK_STRUCT_DEFINE(mk_journal_drop_one, "JournalDropOne", MK_JOURNAL_DROP_ONE_TABLE)
 MK_ENUM_DEFINE(mk_journal_opening, "JournalOpening", MK_JOURNAL_OPENING_TABLE)
 MK_BLOB_DEFINE(mk_lineage_bytes, MK_LINEAGE_MAX)
 MK_STRUCT_DEFINE(mk_journal_answer, "JournalAnswer", MK_JOURNAL_ANSWER_TABLE)

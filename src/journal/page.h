@@ -28,9 +28,15 @@ MK_STRUCT_DECLARE(mk_journal_question, MK_JOURNAL_QUESTION_TABLE)
     F(S, mk_signature, signature) /* by the node's own key */
 MK_STRUCT_DECLARE(mk_journal_drop_request, MK_JOURNAL_DROP_REQUEST_TABLE)
 
-#define MK_JOURNAL_OPENING_TABLE(F, S)       \
-    F(S, Read, 0, mk_journal_question, read) \
-    F(S, Drop, 1, mk_journal_drop_request, drop)
+#define MK_JOURNAL_DROP_ONE_TABLE(F, S) \
+    F(S, mk_name, organism)             \
+    F(S, mk_journal_drop_request, request)
+MK_STRUCT_DECLARE(mk_journal_drop_one, MK_JOURNAL_DROP_ONE_TABLE)
+
+#define MK_JOURNAL_OPENING_TABLE(F, S)           \
+    F(S, Read, 0, mk_journal_question, read)     \
+    F(S, Drop, 1, mk_journal_drop_request, drop) \
+    F(S, DropOne, 2, mk_journal_drop_one, drop_one)
 MK_ENUM_DECLARE(mk_journal_opening, MK_JOURNAL_OPENING_TABLE)
 
 /* All of it is the host's word. The blocks follow it, each with its length. */

@@ -14,8 +14,7 @@ LARGE = 2**62 + 1
 
 
 def keep_journal(host: str, reader: str) -> None:
-    must('host', 'journal', host, '--on')
-    must('host', 'journal', host, reader)
+    must('host', 'journal', host, '--on', reader)
 
 
 def journal_of(host: str) -> Path:
@@ -30,9 +29,9 @@ def found(h: FourHosts, *, tolerates_liars: bool = True, keepers: tuple[str, ...
     if not tolerates_liars:
         Path('books.toml').write_text(re.sub(r'(?m)^trust.*\n', '', Path('books.toml').read_text(encoding='utf-8')), encoding='utf-8')
     for host in owners:
-        must('host', 'configure', 'books.toml', '--found', *RULES, *h.place(host))
+        must('host', 'configure', 'books.toml', '--found', *RULES, *h.place(host), *['--no-journal'] * (host not in keepers))
         if host in keepers:
-            keep_journal(host, auditor)
+            must('host', 'journal', host, auditor)
     h.start(*owners)
     must('committee', 'books.toml', '--wait', *WAIT)
     h.publish()

@@ -3,10 +3,11 @@
 
   live_journal.py PROGRAM
 
-The cases build on each other. North keeps a journal from the start, south begins late, and east encrypts its own.
+The cases build on each other. North keeps a journal by default, south begins late, and east encrypts its own.
 """
 import contextlib
 import json
+import re
 import select
 import shutil
 import subprocess
@@ -50,6 +51,10 @@ def journal(host: str) -> Any:
     return ask('host', 'journal', host)['components'][-1]['journal']
 
 
+def recorded_by(host: str) -> set[str]:
+    return {row['component'] for row in ask('host', 'journal', host)['components'] if row['journal']}
+
+
 def refused(*words: object, saying: str) -> None:
     done = run(*words)
     assert done.status != 0 and saying in done.err, (words, done)
@@ -82,7 +87,7 @@ def started(folder: str, *words: object) -> Iterator[None]:
 
 
 def recorded(hosts: Hosts) -> None:
-    """--journal records every command, and status, the handshake and a new node file say so"""
+    """a new host records every command unless its owner opts out, and status, the handshake and a new node file say so"""
     Path('author.toml').write_text(SURFACES, encoding='utf-8')
     for key in 'operator', 'auditor', 'stranger', 'store':
         must('key', 'new', f'{key}.key')
@@ -90,7 +95,7 @@ def recorded(hosts: Hosts) -> None:
          '--hosts', *(initialise(hosts, host) for host in HOSTS), '-o', 'notes.toml')
     fix_writers('notes.toml')
     for host in HOSTS:
-        must('host', 'configure', 'notes.toml', '--found', *hosts.place(host), *([] if host == 'south' else ['--journal']))
+        must('host', 'configure', 'notes.toml', '--found', *hosts.place(host), *['--no-journal'] * (host == 'south'))
     east = Path('east/node.toml')
     east.write_text('store_key = "../store.key"\n' + east.read_text(encoding='utf-8'), encoding='utf-8')
     hosts.start(*HOSTS)
@@ -218,10 +223,10 @@ def backup(hosts: Hosts) -> None:
     contact = initialise(hosts, 'lone')
     must('compose', 'organism', 'notes', 'author.toml', *OPERATOR, '--hosts', contact, '-o', 'one.toml')
     must('compose', 'coalition', 'solo', 'one.toml', '--module', 'atlas', *OPERATOR, '--hosts', contact, '-o', 'solo.toml')
-    with started('lone', 'solo.toml', '--dir', 'lone', '--journal'):
+    with started('lone', 'solo.toml', '--dir', 'lone'):
         put('saved', 'one.toml')
         assert values('k', *OPERATOR, file='one.toml') == ['saved']
-        assert 'atlas: no journal' in must('host', 'journal', 'lone')
+        assert recorded_by('lone') == {'notes'}
         Path('lone/state/journal/00.part').mkdir()
         Path('lone/state/journal/00.part/0-0.seg').write_bytes(b'unfinished')
         must('backup', 'lone', '-o', 'monday', '--with-key')
@@ -234,14 +239,78 @@ def backup(hosts: Hosts) -> None:
         must('host', 'journal', 'lone', '--off')
         refused('history', 'one.toml', *OPERATOR, saying='journal')
         must('host', 'start', 'lone', '--journal', '--no-systemd', '--wait')
+        assert recorded_by('lone') == {'notes'}
         assert values('k', *OPERATOR, '--complete', file='one.toml') == ['saved', 'restored']
 
 
+def reads(name: str) -> bool:
+    return values('k', '--key', 'auditor.key', file=f'{name}.toml') == [name]
+
+
+def several(hosts: Hosts) -> None:
+    """a reader, a drop and --off concern one organism, and a file without a stream has no journal by default"""
+    contact = initialise(hosts, 'town')
+    Path('maps.toml').write_text(SURFACES.replace(', { kind = "stream", name = "events", layout = "str" }', ''), encoding='utf-8')
+    for name, source in ('poll', 'author.toml'), ('payroll', 'author.toml'), ('plain', 'maps.toml'), ('later', 'author.toml'):
+        must('compose', 'organism', name, source, *OPERATOR, '--hosts', contact, '-o', f'{name}.toml')
+    must('host', 'configure', 'poll.toml', 'payroll.toml', 'plain.toml', '--found', *hosts.place('town'))
+    with started('town', 'town'):
+        for name in 'poll', 'payroll':
+            put(name, f'{name}.toml')
+        assert recorded_by('town') == {'poll', 'payroll'}
+        for change in ['auditor.key'], ['--everyone'], ['--off'], ['--drop-before', 'now']:
+            refused('host', 'journal', 'town', *change, '--yes', saying='name the organism with --component')
+            refused('host', 'journal', 'town', *change, '--yes', '-c', 'pol', saying='it runs poll, payroll, plain')
+        refused('host', 'journal', 'town', 'auditor.key', '--all', saying='one organism')
+        must('host', 'journal', 'town', 'auditor.key', '-c', 'poll')
+        assert reads('poll')
+        refused('history', 'payroll.toml', '--key', 'auditor.key', saying='--component payroll')
+        must('host', 'journal', 'town', 'auditor.key', '--remove', '--all')
+        must('host', 'journal', 'town', '--everyone', '-c', 'payroll', '--yes')
+        assert reads('payroll') and not reads('poll')
+        must('host', 'journal', 'town', '--everyone', '--remove', '-c', 'payroll')
+        assert ask('host', 'journal', 'town', '--drop-before', 'now', '-c', 'plain', '--yes')['dropped']['segments'] == 0
+        must('host', 'journal', 'town', '--off', '-c', 'poll')
+        assert recorded_by('town') == {'payroll'}
+        assert must('host', 'journal', 'town', '-c', 'poll').strip() == (
+            'poll: no journal; only the present data, and the stream events (the newest 65536 items, within 16 MiB)')
+        assert ask('host', 'journal', 'town', '--drop-before', 'now', '-c', 'poll', '--yes')['dropped']['segments'] > 0
+        assert values('k', *OPERATOR, '--complete', file='payroll.toml') == ['payroll']
+
+
+def from_0_7(_: Hosts) -> None:
+    """an older directory keeps its setting and its readers for the organisms that it has, and a later one gets the defaults"""
+    file, mark = Path('town/node.toml'), Path('town/state/earlier-organisms')
+    bare = re.sub(r'(?m)^journal.*\n', '', file.read_text(encoding='utf-8'))
+    with_later = bare.replace('components = [', 'components = [{ file = "../later.toml" },')
+    auditor = ask('key', 'show', 'auditor.key')['peer']
+    mark.unlink()
+    file.write_text(with_later, encoding='utf-8')
+    Path('town/state/found-once').touch()
+    with started('town', 'town'):
+        put('later', 'later.toml')
+        assert recorded_by('town') == {'later'}
+    file.write_text(f'journal = true\njournal_readers = ["{auditor}"]\n{with_later}', encoding='utf-8')
+    with started('town', 'town'):
+        assert recorded_by('town') == {'poll', 'payroll', 'plain', 'later'}
+        assert reads('payroll') and values('k', *OPERATOR, file='later.toml') == ['later'] and not reads('later')
+        shown = ask('host', 'journal', 'town', auditor, '--remove', '-c', 'poll')
+        assert shown['readers'] == [] and 'journal_readers = []' in file.read_text(encoding='utf-8') and reads('payroll'), shown
+    file.write_text(re.sub(r'(?m)^journal = .*\n', '', file.read_text(encoding='utf-8')), encoding='utf-8')
+    must('fork', 'town', '-o', 'village', '--at', f'127.0.0.1:{free_port()}', '--force', '--yes')
+    assert {(x['name'].partition('.')[0], x['kept'], len(x['readers'])) for x in ask('host', 'journal', 'village')['organisms']} == {
+        ('poll', True, 0), ('payroll', True, 1), ('plain', False, 1), ('later', True, 0)}
+    with started('village', 'village'):
+        assert {name.partition('.')[0] for name in recorded_by('village')} == {'poll', 'payroll', 'later'}
+
+
 def with_up(_: Hosts) -> None:
-    """`up --journal` lets its operator read"""
-    with Up('.', 'author.toml', ['--journal'], name='run') as up:
+    """`up` keeps a journal that its operator can read, until it is told not to"""
+    with Up('.', 'author.toml', name='run') as up:
         must('put', 'run', 'k', 'local', '--key', up.key)
         assert values('k', '--complete', file='run') == ['local']
+    with Up('.', 'author.toml', ['--no-journal'], name='run'):
+        refused('history', 'run', saying='no host keeps a journal')
 
 
 def society(_: Hosts) -> None:
@@ -292,4 +361,4 @@ def full_disk(hosts: Hosts) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_on_hosts([recorded, selections, readers, late_host, copies, rotation, dropping, backup, with_up, society, full_disk]))
+    sys.exit(play_on_hosts([recorded, selections, readers, late_host, copies, rotation, dropping, backup, several, from_0_7, with_up, society, full_disk]))

@@ -71,7 +71,7 @@ class Hosts:
     def found(self, hosts: str, file: str, options: Sequence[object] = ()) -> None:
         for host in hosts:
             must('host', 'configure', file, '--found', '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}',
-                 '--http', self.port[host] + 1, *options)
+                 '--http', self.port[host] + 1, '--no-journal', *options)
         self.start(hosts)
 
     def start(self, hosts: str) -> None:

@@ -157,10 +157,10 @@ class Operators:
         host.receive(self.anyone().home / 'site')
         self.give_programs(host)
         proposal = host.ask('host', 'join', 'site', *['--at', host.address] * (not host.behind_nat), *self.relay_options(), '--name', owner,
-                            '--dir', 'node', '--journal', *self.program_options(), *options,
+                            '--dir', 'node', *self.program_options(), *options,
                             *(f'--accept-code={module}' for module in self.modules))['hash']
         host.start_node()
-        host.coalition('host', 'journal', 'node', self.users.bank.auditor.peer, '--yes')
+        host.coalition('host', 'journal', 'node', self.users.bank.auditor.peer, '--component', 'bank', '--yes')
         self.quorum_agrees(proposal)
         self.hosts[owner] = host
         host.coalition('host', 'start', 'node', '--wait', '--timeout', PATIENCE)

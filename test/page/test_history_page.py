@@ -31,7 +31,8 @@ def keep_journal(up: Up, readers: str) -> None:
     """`up` restarts the member."""
     member, since = min(up.members), len(up.events)
     path = next(path for path in Path(up.dir).rglob('*.toml') if member in (path.stem, path.parent.name) and path.stem in (member, 'node'))
-    path.write_text(f'journal = true\njournal_readers = {readers}\n' + re.sub(r'(?m)^journal.*\n', '', path.read_text(encoding='utf-8')), encoding='utf-8')
+    path.write_text(f'journals = [{{ name = "books", keep = true, readers = {readers} }}]\n' +
+                    re.sub(r'(?m)^journal.*\n', '', path.read_text(encoding='utf-8')), encoding='utf-8')
     os.kill(up.pid(member), signal.SIGKILL)
     up.event(lambda event: event['event'] == 'started' and event['member'] == member, 'the restart', since)
 
@@ -104,6 +105,6 @@ def library(browser: Browser, up: Up) -> None:
 CASES = not_readable, commands, one_key, library
 need_chromium(CASES)
 need_module(CASES)
-with (served(Path(ROOT, 'test/calls/books.py'), Path(__file__).resolve().with_name('history-page'), 'trust = "majority"') as hosts,
+with (served(Path(ROOT, 'test/calls/books.py'), Path(__file__).resolve().with_name('history-page'), 'trust = "majority"', '--no-journal') as hosts,
       chromium(None) as steps):
     sys.exit(play(CASES, steps, hosts, go_on=False) > 0)

@@ -20,12 +20,12 @@ def url_of(up: Up, page: str) -> str:
 
 
 @contextlib.contextmanager
-def served(script: Path, site: Path = POLL_PAGE, settings: str = '') -> Iterator[Up]:
+def served(script: Path, site: Path = POLL_PAGE, settings: str = '', *options: str) -> Iterator[Up]:
     """settings: lines for the top of the organism's file."""
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, 'trial.toml')
         file.write_text(f'schema_version = 1\nkind = "organism"\nname = "{script.stem}"\n{settings}\n[content]\ntype = "{script.stem}"\n')
-        with Up(folder, file, ['--program', script, '--site', site, '--web-port', '0']) as up:
+        with Up(folder, file, ['--program', script, '--site', site, '--web-port', '0', *options]) as up:
             yield up
 
 

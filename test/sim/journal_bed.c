@@ -190,7 +190,8 @@ static void host_add(unsigned host, unsigned deployment)
         mk_node_carry(n, &r->deployment, &bed.references[0].deployment);
     if ((bed.o.keepers >> host & 1) != 0)
         bed_assert(mk_node_keep_journal(n, &r->deployment,
-                                        &(struct mk_journal_readers){bed.o.is_public, readers, 2},
+                                        &(struct mk_journal_options){{bed.o.is_public, readers, 2},
+                                                                     .is_chosen = true},
                                         &bed.fault) == 0);
     g = group_of(host, deployment);
     if (bed.o.snapshot_entries > 0) {

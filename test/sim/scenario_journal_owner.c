@@ -18,6 +18,7 @@
 
 static struct {
     struct world *w;
+    bool is_chosen;
     struct mk_key key, client_key;
     struct mk_str address;
     struct mk_reference reference;
@@ -65,8 +66,9 @@ static void *host_boot(struct mk_env *e, unsigned host, void *arg)
     member.machine->ops = &ops;
     assert_int_equal(mk_node_open(e, &bed.node, &node, NULL), 0);
     assert_int_equal(mk_node_add(bed.node, &member, NULL), 0);
-    assert_int_equal(mk_node_keep_journal(bed.node, &r->deployment,
-                                          &(struct mk_journal_readers){.is_public = true}, NULL),
+    assert_int_equal(mk_node_keep_journal(
+                         bed.node, &r->deployment,
+                         &(struct mk_journal_options){{.is_public = true}, bed.is_chosen}, NULL),
                      0);
     return bed.node;
 }
@@ -88,8 +90,8 @@ static int bed_send(struct mk_bytes command)
 
 static int bed_open(void **state)
 {
-    (void)state;
     memset(&bed, 0, sizeof bed);
+    bed.is_chosen = *state == NULL;
     bed.w = world_new(1);
     mk_key_from_seed(&bed.key, (uint8_t[32]){1});
     mk_key_from_seed(&bed.client_key, (uint8_t[32]){2});
@@ -135,10 +137,10 @@ static int bed_read(size_t *ret_records)
     return rv;
 }
 
-static int bed_drop(const struct mk_key *as)
+static int bed_drop(const struct mk_key *as, const char *organism)
 {
     return mk_node_drop_journal(bed.client, &(struct mk_journal_dropped){0}, as, bed.address,
-                                UINT64_MAX, PATIENCE_MS, NULL);
+                                organism, UINT64_MAX, PATIENCE_MS, NULL);
 }
 
 static struct mk_reported_journal bed_status(void)
@@ -157,10 +159,12 @@ static void only_the_nodes_key_drops(void **state)
     size_t records;
 
     (void)state;
-    assert_int_equal(bed_drop(&bed.client_key), MK_EUNREACHABLE);
+    assert_int_equal(bed_drop(&bed.client_key, NULL), MK_EUNREACHABLE);
+    assert_int_equal(bed_drop(&bed.client_key, "posts"), MK_EUNREACHABLE);
+    assert_int_equal(bed_drop(&bed.key, "another"), 0);
     assert_int_equal(bed_read(&records), 0);
     assert_true(records > 0 && !bed_status().was_dropped);
-    assert_int_equal(bed_drop(&bed.key), 0);
+    assert_int_equal(bed_drop(&bed.key, NULL), 0);
     assert_true(bed_status().was_dropped);
 }
 
@@ -178,8 +182,24 @@ static void an_erasure_ends_the_journal(void **state)
     world_run(bed.w, 30000);
     assert_int_equal(bed_read(&records), MK_ENOTFOUND);
     assert_non_null(bed_status().problem);
-    assert_int_equal(bed_drop(&bed.key), 0);
+    assert_int_equal(bed_drop(&bed.key, "posts"), 0);
     assert_false(bed_status().is_kept);
+}
+
+static void an_erasure_deletes_a_journal_that_nobody_chose(void **state)
+{
+    size_t records;
+
+    (void)state;
+    assert_true(bed_status().bytes > 0);
+    assert_int_equal(bed_send(MK_BYTES("", 0)), 0);
+    for (unsigned starts = 0; starts < 2; starts++) {
+        world_run(bed.w, 30000);
+        assert_int_equal(bed_read(&records), MK_ENOTFOUND);
+        assert_false(bed_status().is_kept);
+        world_kill(bed.w, 0);
+        world_boot(bed.w, 0, &host_program, NULL);
+    }
 }
 
 int main(void)
@@ -187,6 +207,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_the_nodes_key_drops, bed_open, bed_close),
         cmocka_unit_test_setup_teardown(an_erasure_ends_the_journal, bed_open, bed_close),
+        cmocka_unit_test_prestate_setup_teardown(an_erasure_deletes_a_journal_that_nobody_chose,
+                                                 bed_open, bed_close, "by default"),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@ int sim_host_configure(struct mk_env *e, unsigned i, const struct mk_key *key,
         coa_disk_save(&w, 0, host_found_mark(&a, "state"));
     mk_buf_printf(&w.text,
                   "key = 'node.key'\ndir = 'state'\nreleases = 'releases'\nlisten = 'n%u:7000'\n"
-                  "components = [%s]\n",
+                  "journal = false\ncomponents = [%s]\n",
                   i, components);
     coa_disk_save(&w, 0, "node.toml");
     mk_arena_done(&a);

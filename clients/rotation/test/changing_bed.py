@@ -82,7 +82,7 @@ def newcomer(site: str = 'first') -> Iterator[Path]:
 
 
 def usage(name: str) -> tuple[float, float]:
-    """The anonymous memory of the host's processes, and the disk space of its directory, in MiB."""
+    """The anonymous memory of the host's processes, and the disk space of its directory without journals, in MiB."""
     folder, memory = str(Path(name).resolve()), 0
     for process in Path('/proc').glob('[0-9]*'):
         with suppress(OSError):
@@ -90,4 +90,4 @@ def usage(name: str) -> tuple[float, float]:
                 memory += int((process / 'status').read_text(encoding='utf-8').split('RssAnon:')[1].split()[0])
     if memory == 0:
         raise ProcessLookupError(name)
-    return memory / 1024, sum(p.stat().st_blocks for p in Path(name).rglob('*')) / 2048
+    return memory / 1024, sum(p.stat().st_blocks for p in Path(name).rglob('*') if 'journal' not in p.parts) / 2048

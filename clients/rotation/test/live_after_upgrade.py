@@ -40,7 +40,7 @@ def upgrading():
     init(*OWNERS)
     checked('compose', 'organism', 'club', 'club.py', '--admit-map', 'users', *OPERATOR, '--hosts', *(f'{name}.host' for name in OWNERS),
             '-o', 'club.toml')
-    start_all(OWNERS, 'club.toml', '--program', 'club.py', '--dir')
+    start_all(OWNERS, 'club.toml', '--program', 'club.py', '--no-journal', '--dir')
     checked('handshake', 'north', '-o', 'first')
     call('first', 'operator', 'enrol', key=peers['ann'], name='ann')
     times['enrolled'] = time.time()

@@ -637,7 +637,7 @@ static void test_the_operator_reads_a_closed_journal_only_if_it_is_named(void **
         for (size_t named = 0; named < 2; named++) {
             for (unsigned i = 0; i < BED_HOSTS; i++)
                 mk_node_set_journal_readers(
-                    bed.nodes[i],
+                    bed.nodes[i], &bed.references[bed.deployment].deployment,
                     &(struct mk_journal_readers){.v = &bed.operator_.peer, .n = named});
             assert_int_equal(read_journal_as_spy(), closes && named == 0 ? MK_EREFUSED : 0);
         }

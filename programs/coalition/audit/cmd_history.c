@@ -374,6 +374,9 @@ static bool history_is_passing(int err)
 
 static int history_complain(const struct history *h, int err, const struct mk_fault *fault)
 {
+    const struct mk_str name =
+        h->of.organism != NULL ? h->of.organism->config.name : h->of.reference.label;
+
     if (err == MK_ECONFLICT && h->after != NULL)
         return complain_for(
             err, fault, "%s; check that --after has the whole cursor of a record of this component",
@@ -383,8 +386,9 @@ static int history_complain(const struct history *h, int err, const struct mk_fa
     if (!h->agent.has_key)
         return complain_for(err, fault, "%s; you gave no --key, so a temporary one was used",
                             fault->text);
-    return complain_for(err, fault, "%s; that owner can run `coalition host journal NODE %s`",
-                        fault->text, MK_HEX(&h->agent.key.peer));
+    return complain_for(err, fault,
+                        "%s; that owner can run `coalition host journal NODE %s --component %.*s`",
+                        fault->text, MK_HEX(&h->agent.key.peer), (int)name.n, name.p);
 }
 
 static int history_read_all(struct history *h)

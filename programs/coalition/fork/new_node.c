@@ -267,11 +267,31 @@ static void new_put_node(struct fork *f, struct mk_buf *out)
         coa_toml_list(out, "tags", old->tags, old->n_tags);
 }
 
+/* The organisms have new names. */
+static struct coa_journal_settings new_journals(struct fork *f)
+{
+    const struct coa_journal_settings old =
+        journal_load(f->config, (struct journal_words){0}, &f->arena);
+    struct coa_journal_settings s = {old.keep};
+
+    FORK_EACH_CHOSEN(p, f)
+    {
+        struct coa_journal x;
+
+        if (p->component.is_module)
+            continue;
+        x = coa_journal_of(&old, p->component.organism->config.name);
+        x.name = p->fork.config.name;
+        *coa_journal_edit(&s, x.name, &f->arena) = x;
+    }
+    return s;
+}
+
 int fork_write_node(struct fork *f)
 {
     const struct coa_node_file *old = &f->generations.node;
     const char *path = fork_path(f, HOST_CONFIG);
-    const struct coa_journal_settings journal = journal_load(f->config, &f->arena);
+    const struct coa_journal_settings journal = new_journals(f);
     struct coa_node_file check = {0};
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};

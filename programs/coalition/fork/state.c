@@ -4,6 +4,7 @@
  * readers would take them for forgeries under another. So the new node founds its modules. */
 #include "chronicle/export.h"
 #include "fork/fork.h"
+#include "host/node_journal.h"
 #include "node/host.h"
 #include "target.h"
 
@@ -167,6 +168,9 @@ int fork_write_state(struct fork *f)
         founds |= p->component.is_module;
     }
     mk_loop_free(to);
+    if (status == 0) /* its organisms are new, although they have data at the first start */
+        status = fork_write(fork_path(f, HOST_STATE "/" NODE_JOURNAL_EARLIER_FILE),
+                            &(struct mk_buf){0}, 0600);
     if (status == 0 && founds)
         status = fork_write(host_found_mark(&f->arena, fork_path(f, HOST_STATE)),
                             &(struct mk_buf){0}, 0600);

@@ -130,9 +130,9 @@ struct host_plan {
     bool founds; /* all committees are new, so their files must state the owners' choices */
     /** Gets the path of each organism's file whose rules are a WebAssembly module, terminated. */
     struct mk_buf *code_files;
-    struct budget_words budgets; /* they change those of the node file in dir */
-    struct origin_words origins; /* they are added to those of that file */
-    bool journal;                /* false: as in that file */
+    struct budget_words budgets;  /* they change those of the node file in dir */
+    struct origin_words origins;  /* they are added to those of that file */
+    struct journal_words journal; /* neither: as in that file */
 };
 /** wrong_usage() unless each source is NAME=SOURCE. */
 void host_check_sources(const struct host_plan *plan);

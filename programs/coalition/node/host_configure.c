@@ -116,7 +116,7 @@ static void host_parse(struct input *in, int argc, char **argv)
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
         ORIGIN_OPTION(&p->origins, "Let"),
-        JOURNAL_OPTION(&p->journal),
+        JOURNAL_OPTIONS(&p->journal),
         BUDGET_OPTION(&p->budgets, "Limit"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
         {0},
@@ -131,6 +131,7 @@ static void host_parse(struct input *in, int argc, char **argv)
 
     parse_command(&in->words, &syntax, argc, argv);
     host_check_sources(p);
+    journal_check_words(p->journal);
 }
 
 int cmd_host_configure(int argc, char **argv)

@@ -310,7 +310,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&j->consent, "Run"),
         ORIGIN_OPTION(&p->origins, "Let"),
-        JOURNAL_OPTION(&p->journal),
+        JOURNAL_OPTIONS(&p->journal),
         BUDGET_OPTION(&j->plan.budgets, "Limit"),
         {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
         {"timeout", 't', "S", "How long to wait for the members (default: 10s)",
@@ -326,6 +326,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
     struct mk_fault why;
 
     parse_command(&j->words, &syntax, argc, argv);
+    journal_check_words(p->journal);
     p->relays = host_relays_parse(&j->via, &j->arena);
     if (j->at == NULL && p->relays.n == 0)
         wrong_usage("--at is missing: where do others reach this host? Without an open port, name "

@@ -307,8 +307,8 @@ static int start_configure(struct start *s)
         status = host_set_up(&s->digests, &s->setup, &s->arena);
     if (status == 0 && path_exists(s->config))
         status = host_code_keep_given(s->config, s->setup.file);
-    if (status == 0 && s->setup.plan.journal)
-        status = journal_turn_on(s->config, NULL);
+    if (status == 0)
+        status = journal_apply_words(s->config, s->setup.plan.journal, NULL, NULL);
     if (status == 0)
         status = host_unmark_key(s->host.dir);
     if (status == 0 && project_was_named())
@@ -512,7 +512,7 @@ static void start_parse(struct start *s, int argc, char **argv)
         HOST_OPTION_ACCEPT_CODE(&s->setup.consent, "With FILE: run"),
         ORIGIN_OPTION(&p->origins, "With FILE: let"),
         BUDGET_OPTION(&p->budgets, "With FILE: limit"),
-        JOURNAL_OPTION(&p->journal),
+        JOURNAL_OPTIONS(&p->journal),
         {"no-systemd", 0, NULL, "Use a background process even if systemd or launchd is available",
          .given = &s->no_unit},
         {"foreground", 0, NULL, "Install nothing, and supervise the node in this process",
@@ -538,6 +538,7 @@ static void start_parse(struct start *s, int argc, char **argv)
 
     parse_command(&s->words, &syntax, argc, argv);
     host_check_sources(p);
+    journal_check_words(p->journal);
     s->setup.consent.json = s->words.json;
     s->setup.consent.timeout_ms = timeout_was_given() ? s->timeout_ms : 0;
     start_check_options(s);
@@ -586,7 +587,7 @@ int cmd_host_start(int argc, char **argv)
 
     start_parse(&s, argc, argv);
     dir = s.setup.file != NULL ? s.setup.plan.dir : start_named(&s);
-    if (s.setup.plan.journal && target_kind_of(dir) == TARGET_SOCIETY)
+    if (s.setup.plan.journal.on && target_kind_of(dir) == TARGET_SOCIETY)
         return complain(STATUS_USAGE, NODE_JOURNAL_NOT_IN_SOCIETY);
     if (s.setup.file == NULL && target_kind_of(dir) == TARGET_SOCIETY &&
         !start_has_node_options(&s))

@@ -1,20 +1,38 @@
 /* journal_settings.c - see journal_settings.h. */
 #include "journal_settings.h"
 #include "host.h"
+#include "host/node_journal.h"
 #include "target.h"
+#include "toml_out.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-struct coa_journal_settings journal_load(const char *config, struct mk_arena *a)
+void journal_check_words(struct journal_words words)
 {
-    struct mk_bytes text;
+    if (words.on && words.off)
+        wrong_usage("give either --journal or --no-journal");
+}
 
-    return load_kept(a, config, &text, NULL) == 0 ? coa_journal_settings_read(text, a)
-                                                  : (struct coa_journal_settings){0};
+void journal_choose_for_all(struct coa_journal_settings *io, bool keeps)
+{
+    io->keep = keeps ? COA_JOURNAL_ON : COA_JOURNAL_OFF;
+    for (size_t i = 0; i < io->n; i++)
+        io->v[i].keep = COA_JOURNAL_UNSTATED;
+}
+
+struct coa_journal_settings journal_load(const char *config, struct journal_words words,
+                                         struct mk_arena *a)
+{
+    struct coa_journal_settings s = node_journals_load(program_io(), config, a).stated;
+
+    if (words.on || words.off)
+        journal_choose_for_all(&s, words.on);
+    return s;
 }
 
 static const char *journal_readers_value(const struct mk_journal_readers *r, struct mk_arena *a)
@@ -29,33 +47,41 @@ static const char *journal_readers_value(const struct mk_journal_readers *r, str
     return text;
 }
 
-int journal_put(struct mk_buf *io, const struct coa_journal_settings *s)
+static const char *journal_entries_value(const struct coa_journal_settings *s, struct mk_arena *a)
 {
-    struct mk_arena a = {0};
-    const struct coa_journal_settings old = coa_journal_settings_read(mk_buf_bytes(io), &a);
-    const char *readers = journal_readers_value(&s->readers, &a);
-    int status = 0;
+    MK_AUTO_BUF(value);
 
-    if (s->is_kept != old.is_kept)
-        status = host_set_key(io, "journal", s->is_kept ? "true" : "false");
-    if (status == 0 && strcmp(readers, journal_readers_value(&old.readers, &a)) != 0)
-        status = host_set_key(io, "journal_readers", readers);
-    mk_arena_done(&a);
-    return status;
+    for (size_t i = 0; i < s->n; i++) {
+        const struct coa_journal *x = &s->v[i];
+        const bool has_readers = x->readers.is_public || x->readers.n > 0;
+
+        if (x->keep == COA_JOURNAL_UNSTATED && !has_readers)
+            continue;
+        mk_buf_put_str(&value, value.n > 0 ? ", " : "");
+        coa_toml_put(&value, "{ name = \"%.*s\"", (int)x->name.n, x->name.p);
+        if (x->keep != COA_JOURNAL_UNSTATED)
+            mk_buf_printf(&value, ", keep = %s", x->keep == COA_JOURNAL_ON ? "true" : "false");
+        if (has_readers)
+            mk_buf_printf(&value, ", readers = %s", journal_readers_value(&x->readers, a));
+        mk_buf_put_str(&value, " }");
+    }
+    return mk_arena_printf(a, "[%s]", mk_buf_text(&value));
 }
 
-void journal_add_reader(struct mk_journal_readers *io, const struct mk_peer *peer,
-                        struct mk_arena *a)
+int journal_put(struct mk_buf *io, const struct coa_journal_settings *s)
 {
-    struct mk_peer *v;
+    MK_AUTO_ARENA(a);
+    const struct coa_journal_settings old = coa_journal_settings_read(mk_buf_bytes(io), &a);
+    const char *entries = journal_entries_value(s, &a);
 
-    if (io->is_public || mk_peer_among(peer, io->v, io->n))
-        return;
-    v = mk_arena_take(a, (io->n + 1) * sizeof *v);
-    for (size_t i = 0; i < io->n; i++)
-        v[i] = io->v[i];
-    v[io->n++] = *peer;
-    io->v = v;
+    if (s->keep != old.keep)
+        MK_TRY(host_set_key(io, "journal", s->keep == COA_JOURNAL_ON ? "true" : "false"));
+    if (strcmp(entries, journal_entries_value(&old, &a)) != 0)
+        MK_TRY(host_set_key(io, "journals", entries));
+    /* journal_load() has moved them to the entries. */
+    if (old.wide_readers.is_public || old.wide_readers.n > 0)
+        MK_TRY(host_set_key(io, "journal_readers", "[]"));
+    return 0;
 }
 
 int journal_check_allowed(const char *config)
@@ -65,25 +91,25 @@ int journal_check_allowed(const char *config)
                : 0;
 }
 
-int journal_turn_on(const char *config, const struct mk_peer *reader)
+int journal_apply_words(const char *config, struct journal_words words, const char *organism,
+                        const struct mk_peer *reader)
 {
+    MK_AUTO_ARENA(a);
+    MK_AUTO_BUF(text);
     struct mk_fault why = {{0}};
-    struct mk_buf text = {0};
-    struct mk_arena a = {0};
-    struct coa_journal_settings s = journal_load(config, &a);
-    int status = complain_of(read_file(config, &text, &why), &why);
-    const struct mk_bytes old = mk_arena_bytes(&a, mk_buf_bytes(&text));
+    struct coa_journal_settings s;
+    struct mk_bytes old;
 
-    s.is_kept = true;
-    if (reader != NULL)
-        journal_add_reader(&s.readers, reader, &a);
-    if (status == 0)
-        status = journal_put(&text, &s);
-    if (status == 0 && !mk_bytes_eq(old, mk_buf_bytes(&text)))
-        status = host_rewrite_file(config, mk_buf_bytes(&text));
-    mk_buf_done(&text);
-    mk_arena_done(&a);
-    return status;
+    if (!words.on && !words.off)
+        return 0;
+    MK_TRY(complain_of(read_file(config, &text, &why), &why));
+    old = mk_arena_bytes(&a, mk_buf_bytes(&text));
+    s = journal_load(config, words, &a);
+    if (words.on && organism != NULL)
+        coa_journal_add_reader(&coa_journal_edit(&s, mk_str_of(organism), &a)->readers, reader, &a);
+    MK_TRY(journal_put(&text, &s));
+    return mk_bytes_eq(old, mk_buf_bytes(&text)) ? 0
+                                                 : host_rewrite_file(config, mk_buf_bytes(&text));
 }
 
 void journal_print(const char *lead, struct mk_reported_journal j)

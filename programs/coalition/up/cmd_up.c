@@ -373,7 +373,7 @@ static void up_parse(struct up_input *in, int argc, char **argv)
          "The lifetime of the tickets that are issued and renewed (default: 90d)",
          .number = &in->ticket_s, .min = 3, .max = TICKET_LIFE_S, .unit_ms = SECOND_MS},
         ORIGIN_OPTION(&in->origins, "Let"),
-        JOURNAL_OPTION(&in->journal),
+        JOURNAL_OPTIONS(&in->journal),
         {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
          .given = &in->http},
         {"web", 0, NULL, "Serve a web page on loopback with each organism's calls and live data",
@@ -395,6 +395,7 @@ static void up_parse(struct up_input *in, int argc, char **argv)
     struct words w;
 
     parse_options(&w, &syntax, argc, argv);
+    journal_check_words(in->journal);
     if (commands_purpose() == PURPOSE_CHECK)
         exit(STATUS_DONE);
     starting_announce_launch(in->dir); /* first, since an organism's program is slow to start */

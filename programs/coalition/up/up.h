@@ -40,7 +40,8 @@ struct up_input {
     const char *site;     /* a folder of web pages; NULL: none */
     uint64_t web_port;
     const char *program; /* FILE, if it is a program or a module; `file` is then in memory */
-    bool json, http, web, journal;
+    struct journal_words journal;
+    bool json, http, web;
 };
 
 /** A component to run: a module (organism NULL), or an organism. */

@@ -350,6 +350,9 @@ static const char *const *member_command(struct up *u, const char *config, const
 static int member_add_child(struct up *u, const char *node, const struct part *p)
 {
     const char *config = up_node_file(u, node, "node.toml");
+    const char *organism = p != NULL && p->organism != NULL
+                               ? mk_arena_str(&u->arena, p->organism->config.name).p
+                               : NULL;
     char http[32] = "";
     struct child *c = NULL;
     struct stat notices;
@@ -358,7 +361,7 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
         if (strcmp(member_argument(&u->children.v[i], ARG_CONFIG), config) == 0)
             c = &u->children.v[i];
     }
-    if (c == NULL && u->in.journal && journal_turn_on(config, &u->operator_.peer) != 0)
+    if (journal_apply_words(config, u->in.journal, organism, &u->operator_.peer) != 0)
         return STATUS_CHECK;
     if (c == NULL && u->in.http && member_choose_http(u, http, sizeof http) != 0)
         return STATUS_CHECK;

@@ -7,6 +7,7 @@
 #include "journal/recorder.h"
 #include "node/status/question.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/values.h>
 
 #include <stdio.h>
@@ -15,25 +16,32 @@
 MK_STRUCT_DEFINE(mk_journal_dropped, "JournalDropped", MK_JOURNAL_DROPPED_TABLE)
 
 static struct mk_bytes drop_message(struct mk_buf *out, const struct mk_peer *asker,
-                                    uint64_t before_ms)
+                                    struct mk_str organism, uint64_t before_ms)
 {
     mk_buf_put_str(out, "mosaik.journal.drop.v1");
     mk_buf_put(out, asker->b, sizeof asker->b);
     mk_encode(out, &mk_u64_type, &before_ms);
+    if (organism.p != NULL)
+        mk_encode(out, &mk_name_type, &organism);
     return mk_buf_bytes(out);
 }
 
 int mk_node_drop_journal(struct mk_network *n, struct mk_journal_dropped *ret,
-                         const struct mk_key *owner, struct mk_str address, uint64_t before_ms,
-                         uint32_t timeout_ms, struct mk_fault *reterr)
+                         const struct mk_key *owner, struct mk_str address, const char *organism,
+                         uint64_t before_ms, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct mk_journal_opening opening = {mk_journal_opening_Drop, .u.drop = {before_ms}};
+    const struct mk_str name = organism != NULL ? mk_str_of(organism) : (struct mk_str){0};
+    struct mk_journal_drop_request request = {before_ms};
     struct mk_status_answer answer = {.address = address};
     struct mk_buf message = {0}, first = {0};
+    struct mk_journal_opening opening;
     int rv;
 
-    mk_sign(owner, drop_message(&message, mk_network_peer(n), before_ms),
-            &opening.u.drop.signature);
+    mk_sign(owner, drop_message(&message, mk_network_peer(n), name, before_ms), &request.signature);
+    opening =
+        organism != NULL
+            ? (struct mk_journal_opening){mk_journal_opening_DropOne, .u.drop_one = {name, request}}
+            : (struct mk_journal_opening){mk_journal_opening_Drop, .u.drop = request};
     mk_encode(&first, &mk_journal_opening_type, &opening);
     mk_question_ask(n, &answer, MK_JOURNAL_PROTO, mk_buf_bytes(&first), timeout_ms);
     rv = answer.status != 0
@@ -110,9 +118,24 @@ static int drop_line(struct mk_keeper *k, struct mk_journal_dropped *io, struct 
     return rv;
 }
 
+/* Release 0.7.0 stored no name, so its journal of an ended organism goes only with all others. */
+static bool drop_is_of(struct mk_keeper *k, const struct mk_id *deployment, struct mk_str organism)
+{
+    const struct mk_journal_path folder = mk_journal_folder(deployment);
+    const struct mk_host *h = mk_node_host_of(k->node, deployment);
+    MK_AUTO_BUF(name);
+
+    if (organism.p == NULL)
+        return true;
+    if (h != NULL)
+        return mk_str_eq(h->label, organism);
+    return mk_journal_load_file(k->node->env, &folder, MK_ORGANISM_FILE, &name) == 0 &&
+           mk_str_eq(mk_buf_str(&name), organism);
+}
+
 /* The journals that no member continues, such as that of an organism which has ended. */
 static int drop_others(struct mk_keeper *k, struct mk_journal_dropped *io, struct mk_bytes in_lines,
-                       uint64_t before_ms)
+                       struct mk_str organism, uint64_t before_ms)
 {
     struct mk_buf names = {0};
     int rv = 0;
@@ -122,7 +145,8 @@ static int drop_others(struct mk_keeper *k, struct mk_journal_dropped *io, struc
         const struct mk_id *id = (const struct mk_id *)(const void *)names.p + i;
         struct mk_kept_journal *x;
 
-        if (mk_id_among(id, (const void *)in_lines.p, in_lines.n / sizeof *id))
+        if (mk_id_among(id, (const void *)in_lines.p, in_lines.n / sizeof *id) ||
+            !drop_is_of(k, id, organism))
             continue;
         x = mk_keeper_journal(k, id);
         rv = x == NULL ? MK_EIO
@@ -135,7 +159,8 @@ static int drop_others(struct mk_keeper *k, struct mk_journal_dropped *io, struc
     return rv;
 }
 
-static int drop_all(struct mk_keeper *k, struct mk_journal_dropped *io, uint64_t before_ms)
+int mk_keeper_drop(struct mk_keeper *k, struct mk_journal_dropped *io, struct mk_str organism,
+                   uint64_t before_ms)
 {
     struct mk_buf in_lines = {0};
     struct mk_arena arena = {0};
@@ -145,13 +170,14 @@ static int drop_all(struct mk_keeper *k, struct mk_journal_dropped *io, uint64_t
     mk_fill_cancel(k);
     mk_keeper_end_reads(k);
     mk_list_each_of (const struct mk_host, h, &k->node->hosts, node) {
-        if (rv != 0 || !mk_keeper_line(h, &line, &arena))
+        if (rv != 0 || !drop_is_of(k, &h->deployment, organism) ||
+            !mk_keeper_line(h, &line, &arena))
             continue;
         mk_buf_put(&in_lines, line.deployments, line.n * sizeof(struct mk_id));
         rv = drop_line(k, io, line, before_ms);
     }
     if (rv == 0)
-        rv = drop_others(k, io, mk_buf_bytes(&in_lines), before_ms);
+        rv = drop_others(k, io, mk_buf_bytes(&in_lines), organism, before_ms);
     mk_buf_done(&in_lines);
     mk_arena_done(&arena);
     return rv;
@@ -165,22 +191,22 @@ static void drop_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, NULL);
 }
 
-unsigned mk_keeper_accept_drop(struct mk_keeper *k, struct mk_conv *c,
+unsigned mk_keeper_accept_drop(struct mk_keeper *k, struct mk_conv *c, struct mk_str organism,
                                const struct mk_journal_drop_request *r, char detail[MK_REASON_MAX])
 {
     static const struct mk_conv_cbs cbs = {.message = drop_on_message};
     struct mk_journal_dropped dropped = {0};
     struct mk_buf message = {0};
-    const int rv =
-        mk_verify(mk_net_self(k->node->network->net),
-                  drop_message(&message, mk_link_peer(c->link), r->before_ms), &r->signature);
+    const int rv = mk_verify(mk_net_self(k->node->network->net),
+                             drop_message(&message, mk_link_peer(c->link), organism, r->before_ms),
+                             &r->signature);
 
     mk_buf_done(&message);
     if (rv != 0) {
         (void)snprintf(detail, MK_REASON_MAX, "only the node's own key can drop its journal");
         return MK_CLOSE_REFUSED;
     }
-    if (drop_all(k, &dropped, r->before_ms) != 0) {
+    if (mk_keeper_drop(k, &dropped, organism, r->before_ms) != 0) {
         (void)snprintf(detail, MK_REASON_MAX, "the disk has failed; see the node's log");
         return MK_CLOSE_NOT_READY;
     }

@@ -161,11 +161,10 @@ void mk_keeper_put_status(json_t *io, const struct mk_host *h)
     gap = (const void *)gaps.p;
     is_whole = gaps.n == 0 || gap->from.place.deployment != 0;
     o = json_pack("{s:b, s:b, s:b}", "from_the_start", is_whole, "dropped",
-                  mk_keeper_was_dropped(h->of->keeper, line), "public",
-                  h->of->keeper->readers.is_public);
+                  mk_keeper_was_dropped(h->of->keeper, line), "public", own->readers.is_public);
     if (mk_keeper_has_closed(h))
         json_object_set_new(o, "closed", json_true());
-    mk_json_u64(o, "readers", h->of->keeper->readers.n);
+    mk_json_u64(o, "readers", own->readers.n);
     mk_json_u64(o, "bytes", bytes);
     mk_json_u64(o, "segments", segments);
     mk_json_u64(o, "begins_ms", begins_ms);
@@ -202,7 +201,8 @@ static void keeper_log_changes(const struct mk_host *h, struct mk_kept_journal *
     io->logged_divergences = divergences;
 }
 
-/* Only the owner deletes a journal: otherwise whoever may erase one item could destroy it all. */
+/* Only the owner deletes a journal that it has asked for: otherwise whoever may erase one item
+ * could destroy it all. But a default must not undo the service's promise. */
 static void keeper_withhold(const struct mk_host *h, struct mk_kept_journal *io)
 {
     io->is_withheld = true;
@@ -210,10 +210,15 @@ static void keeper_withhold(const struct mk_host *h, struct mk_kept_journal *io)
     mk_group_record(h->group, NULL);
     mk_journal_end_segment(io->journal);
     mk_journal_flush(io->journal);
-    mk_node_log(h->of, h, "journal", /* warning= */ true,
-                "this service erases data, so its journal is no longer written or served; "
-                "`coalition host journal NODE --drop-before now` deletes what it still holds, "
-                "and the node's other journals");
+    if (!io->is_chosen &&
+        mk_keeper_drop(h->of->keeper, &(struct mk_journal_dropped){0}, h->label, UINT64_MAX) == 0)
+        mk_node_log(h->of, h, "journal", /* warning= */ false,
+                    "this service erases data, so it has no journal");
+    else
+        mk_node_log(h->of, h, "journal", /* warning= */ true,
+                    "this service erases data, so its journal is no longer written or served; "
+                    "`coalition host journal NODE --component NAME --drop-before now` deletes what "
+                    "it still holds");
 }
 
 static void keeper_timer_cb(struct mk_timer *t)
@@ -231,7 +236,9 @@ static void keeper_timer_cb(struct mk_timer *t)
         }
         keeper_log_changes(h, own);
         if (keeper_update_lineage(h, own) && !own->is_lineage_stored && mk_host_founded(h))
-            own->is_lineage_stored = mk_journal_store_file(own->journal, MK_LINEAGE_FILE,
+            own->is_lineage_stored = mk_journal_store_file(own->journal, MK_ORGANISM_FILE,
+                                                           mk_str_bytes(h->label)) == 0 &&
+                                     mk_journal_store_file(own->journal, MK_LINEAGE_FILE,
                                                            mk_buf_bytes(&own->lineage)) == 0;
         mk_fill_consider(h);
     }
@@ -252,7 +259,7 @@ static void keeper_open(struct mk_node *n)
 }
 
 int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
-                         const struct mk_journal_readers *readers, struct mk_fault *reterr)
+                         const struct mk_journal_options *o, struct mk_fault *reterr)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
     struct mk_kept_journal *kept;
@@ -261,15 +268,22 @@ int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
         return mk_fault(reterr, MK_ENOTFOUND, "no member of that deployment runs here");
     if (n->keeper == NULL)
         keeper_open(n);
-    mk_node_set_journal_readers(n, readers);
     kept = mk_keeper_journal(n->keeper, deployment);
     if (kept == NULL)
         return mk_fault(reterr, MK_EIO, "%s cannot be read", mk_journal_folder(deployment).text);
+    kept->is_chosen = o->is_chosen;
+    mk_node_set_journal_readers(n, deployment, &o->readers);
     if (mk_keeper_sees_erasure(h))
         keeper_withhold(h, kept);
     else
         mk_group_record(h->group, kept->journal);
     return 0;
+}
+
+bool mk_node_has_stored(struct mk_node *n, const struct mk_id *deployment)
+{
+    return deployment != NULL ? mk_store_find(n->store, deployment) != NULL
+                              : mk_store_next(n->store, &(size_t){0}) != NULL;
 }
 
 void mk_keeper_close(struct mk_node *n)
@@ -284,9 +298,9 @@ void mk_keeper_close(struct mk_node *n)
     mk_list_each_of (struct mk_kept_journal, x, &k->kept, node) {
         mk_journal_free(x->journal);
         mk_buf_done(&x->lineage);
+        mk_free((void *)x->readers.v);
         mk_free(x);
     }
-    mk_free((void *)k->readers.v);
     mk_free(k);
     n->keeper = NULL;
 }

@@ -8,7 +8,8 @@
 
 #include <internal/journaling.h>
 
-#define MK_DROPPED_FILE "dropped" /* says that the owner does not want the earlier history */
+#define MK_DROPPED_FILE "dropped"   /* says that the owner does not want the earlier history */
+#define MK_ORGANISM_FILE "organism" /* its name, by which the owner drops it after it has ended */
 
 /** One deployment's folder. */
 struct mk_kept_journal {
@@ -18,6 +19,8 @@ struct mk_kept_journal {
     bool was_dropped;
     bool is_withheld; /* its machine has erased something, so it is neither written nor served */
     /* The rest is for one whose member runs. */
+    struct mk_journal_readers readers;
+    bool is_chosen; /* as in mk_journal_options */
     struct mk_buf lineage;
     uint64_t lineage_epoch; /* of the newest roster in it */
     bool lineage_has_first, is_lineage_stored;
@@ -29,7 +32,6 @@ struct mk_kept_journal {
 
 struct mk_keeper {
     struct mk_node *node;
-    struct mk_journal_readers readers;
     struct mk_list kept;
     struct mk_timer timer;
     struct mk_service service;
@@ -65,8 +67,12 @@ void mk_keeper_end_reads(struct mk_keeper *k);
 
 /** Has the owner dropped the beginning of that line? */
 bool mk_keeper_was_dropped(struct mk_keeper *k, struct mk_journals line);
-/** As a service's accept. It blocks while it deletes. */
-unsigned mk_keeper_accept_drop(struct mk_keeper *k, struct mk_conv *c,
+/** Deletes the segments that end before that time, and adds them to io. organism is a name, or has
+ * p NULL for all. Blocks. MK_EIO. */
+[[nodiscard]] int mk_keeper_drop(struct mk_keeper *k, struct mk_journal_dropped *io,
+                                 struct mk_str organism, uint64_t before_ms);
+/** As a service's accept, with the same `organism`. It blocks while it deletes. */
+unsigned mk_keeper_accept_drop(struct mk_keeper *k, struct mk_conv *c, struct mk_str organism,
                                const struct mk_journal_drop_request *r, char detail[MK_REASON_MAX]);
 
 /* --- fill.c ----------------------------------------------------------------------------------- */

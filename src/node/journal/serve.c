@@ -5,6 +5,7 @@
 
 #include "journal/recorder.h"
 
+#include <internal/cleanup.h>
 #include <internal/freed.h>
 
 #include <stdio.h>
@@ -227,13 +228,13 @@ bool mk_keeper_has_closed(const struct mk_host *h)
 }
 
 /* The operator cannot read a closed surface, so its key alone must not open the journal either. */
-static bool serve_admits(const struct mk_keeper *k, const struct mk_host *h,
+static bool serve_admits(const struct mk_journal_readers *readers, const struct mk_host *h,
                          const struct mk_peer *peer)
 {
-    if (mk_peer_among(peer, k->readers.v, k->readers.n) ||
+    if (mk_peer_among(peer, readers->v, readers->n) ||
         mk_roster_has(&h->group->reseat.roster, peer) || mk_peer_eq(peer, mk_host_peer(h)))
         return true;
-    return !mk_keeper_has_closed(h) && (k->readers.is_public || mk_group_obeys(h->group, peer));
+    return !mk_keeper_has_closed(h) && (readers->is_public || mk_group_obeys(h->group, peer));
 }
 
 static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
@@ -248,7 +249,7 @@ static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
         return MK_CLOSE_NOT_READY; /* the reader then asks for the successor */
     if (h == NULL || mk_keeper_of_host(h) == NULL || mk_keeper_sees_erasure(h))
         return MK_CLOSE_NOT_FOUND;
-    if (!serve_admits(k, h, mk_link_peer(c->link)))
+    if (!serve_admits(&mk_keeper_of_host(h)->readers, h, mk_link_peer(c->link)))
         return MK_CLOSE_REFUSED;
     if (serve_count(k, mk_link_peer(c->link), /* with_page= */ false, &sessions) >=
             SERVE_SESSIONS_OF_PEER_MAX ||
@@ -274,13 +275,17 @@ static unsigned serve_accept(struct mk_service *service, struct mk_conv *c, stru
 {
     struct mk_keeper *k = mk_container_of(service, struct mk_keeper, service);
     struct mk_journal_opening opening;
+    MK_AUTO_ARENA(arena);
 
     if (first.n > 2 * (size_t)MK_KEY_MAX ||
-        mk_decode(&opening, &mk_journal_opening_type, first, NULL, NULL) != 0)
+        mk_decode(&opening, &mk_journal_opening_type, first, &arena, NULL) != 0)
         return MK_CLOSE_MALFORMED;
-    return opening.tag == mk_journal_opening_Read
-               ? serve_accept_reader(k, c, &opening.u.read)
-               : mk_keeper_accept_drop(k, c, &opening.u.drop, detail);
+    if (opening.tag == mk_journal_opening_Read)
+        return serve_accept_reader(k, c, &opening.u.read);
+    if (opening.tag == mk_journal_opening_DropOne)
+        return mk_keeper_accept_drop(k, c, opening.u.drop_one.organism, &opening.u.drop_one.request,
+                                     detail);
+    return mk_keeper_accept_drop(k, c, (struct mk_str){0}, &opening.u.drop, detail);
 }
 
 void mk_keeper_serve(struct mk_keeper *k)
@@ -299,19 +304,22 @@ void mk_keeper_end_reads(struct mk_keeper *k)
         serve_end(s, MK_CLOSE_BUSY);
 }
 
-void mk_node_set_journal_readers(struct mk_node *n, const struct mk_journal_readers *readers)
+void mk_node_set_journal_readers(struct mk_node *n, const struct mk_id *deployment,
+                                 const struct mk_journal_readers *readers)
 {
-    struct mk_keeper *k = n->keeper;
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_kept_journal *kept =
+        n->keeper != NULL && h != NULL ? mk_keeper_journal(n->keeper, deployment) : NULL;
 
-    if (k == NULL)
+    if (kept == NULL)
         return;
-    mk_free((void *)k->readers.v);
-    k->readers = *readers;
-    k->readers.v = readers->n > 0 ? mk_memdup(readers->v, readers->n * sizeof *readers->v) : NULL;
-    mk_list_each_of (struct serve_session, s, &k->sessions, node) {
-        const struct mk_host *h = mk_node_host_of(n, &s->question.deployment);
-
-        if (h != NULL && !serve_admits(k, h, mk_link_peer(s->conv->link)))
+    mk_free((void *)kept->readers.v);
+    kept->readers = *readers;
+    kept->readers.v =
+        readers->n > 0 ? mk_memdup(readers->v, readers->n * sizeof *readers->v) : NULL;
+    mk_list_each_of (struct serve_session, s, &n->keeper->sessions, node) {
+        if (mk_id_eq(&s->question.deployment, deployment) &&
+            !serve_admits(readers, h, mk_link_peer(s->conv->link)))
             serve_end(s, MK_CLOSE_REFUSED);
     }
 }

@@ -366,8 +366,8 @@ struct mk_reported_journal mk_reported_journal_of(const json_t *journal)
         j.advice = "reduce the load on that disk, or give the node a faster one or more memory";
     } else if (peer_says(journal, "error", "erased")) {
         j.problem = "may hold data that the service has erased, and is no longer written or served";
-        j.advice = "delete it with `coalition host journal NODE --drop-before now`, which also "
-                   "deletes the node's other journals, so copy those first";
+        j.advice =
+            "delete it with `coalition host journal NODE --component NAME --drop-before now`";
     } else if (peer_text(journal, "error")[0] != '\0') {
         j.problem = "is not written, because the disk fails";
         j.advice = "see the node's log, and check that disk";

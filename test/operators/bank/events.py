@@ -30,9 +30,6 @@ def bank_opens(ops: Operators) -> None:
     ops.programs['bank'] = {'bank0/bank.py': EXAMPLE.read_bytes()}
     for host in ops.present():
         ops.give_programs(host)
-        host.coalition('host', 'journal', 'node', '--on')
-        ops.wait_for_hosts()
-        host.coalition('host', 'journal', 'node', people.auditor.peer, '--yes')
     clerks = ', '.join(f"'{clerk.devices[0].peer}'" for clerk in people.clerks)
     author.coalition('compose', 'organism', 'bank', 'bank0/bank.py', '--admit-map', 'users', '--set', f"auditor = '{people.auditor.peer}'",
                      '--set', f'clerks = [{clerks}]', '--key', KEY, '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o', 'bank.toml')
@@ -42,6 +39,8 @@ def bank_opens(ops: Operators) -> None:
         for host in ops.present():
             host.agree(proposal, *ops.program_options())
     ops.carry_out_rotation(operator, all_agree, '--add', 'bank=bank.toml', '--window', 0)
+    for host in ops.present():
+        host.coalition('host', 'journal', 'node', people.auditor.peer, '--component', 'bank', '--yes')
     people.get_handshake(operator.home / 'site')
     people.customers += [people.enrol(1, NodeDevice), people.enrol(1, HttpDevice), people.enrol(2, NodeDevice), people.enrol(3, HttpDevice)]
     ops.users.bank = people

@@ -94,7 +94,6 @@ def founded(h):
     h.compose('coalition', 'quay', 'counts=counts.toml', '--module=atlas', '--module=chronicle', '-o', FILE)
     for host in OWNERS:
         must('host', 'configure', FILE, '--found', *RULES, *h.place(host))
-        must('host', 'journal', host, '--on')
         must('host', 'journal', host, h.operator)
         with mock.patch.dict(os.environ, {'MOSAIK_LIBRARY': LIBRARY} if host == liar_of(h) else {}):
             h.start(host)

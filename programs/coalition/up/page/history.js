@@ -55,7 +55,7 @@ function failureView(target, error) {
   if (code !== 'refused') return problemView(target, error);
   return [badge('critical', 'You may not read the history'), valueView(messageOf(error)),
     h('p', {}, 'Ask the owner of a host that keeps a journal to run this:'),
-    h('code', {class: 'command'}, `coalition host journal NODE ${target.client.peer}`)];
+    h('code', {class: 'command'}, `coalition host journal NODE ${target.client.peer} --component ${target.role}`)];
 }
 
 export class HistoryCard {
