@@ -72,7 +72,7 @@ def prepare(team):
         tasks[title] = do(team, 'ann', 'post_task', f'{title}\n\n{body}', *['--assignee', 'bob'] * (title == 'Manual'))['task']
     do(team, 'ann', 'write', 'style', '--value', 'Four spaces')
     do(team, 'ann', 'write', 'plan', '--value', 'Ship on Friday')
-    do(team, 'ann', 'say', 'See you at the station', '--to', 'bob')
+    do(team, 'ann', 'say', 'See you at the station', '--to', 'bob', '--public')
     do(team, 'dan', 'tasks')
     team.does('agent', 'stop', 'dan')
     for name, task in ('cat', 'Parser'), ('dan', 'Lexer'):
