@@ -40,8 +40,7 @@ static void queries_put_result(struct mk_buf *out, int status, const struct mk_q
                                const struct mk_fault *fault, unsigned options)
 {
     const bool answered = queries_was_answered(status, fault, r->vouched, options);
-    const bool fell_back =
-        r->vouched == MK_VOUCHED_OLDER_MEMBERS || r->vouched == MK_VOUCHED_NOT_DETERMINISTIC;
+    const bool fell_back = r->vouched == MK_VOUCHED_OLDER_MEMBERS;
 
     mkf_put_reply(out, status, r->answer, fault);
     queries_put_text(out, answered ? mk_vouched_name(r->vouched) : "");

@@ -63,8 +63,7 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
 
 static json_t *call_vouching(const struct mk_query_result *result)
 {
-    const bool fell_back = result->vouched == MK_VOUCHED_OLDER_MEMBERS ||
-                           result->vouched == MK_VOUCHED_NOT_DETERMINISTIC;
+    const bool fell_back = result->vouched == MK_VOUCHED_OLDER_MEMBERS;
 
     return json_pack("{s:b,s:s,s:s*,s:o*}", "certified", result->vouched == MK_VOUCHED_CERTIFIED,
                      "vouched", mk_vouched_name(result->vouched), "warning",

@@ -15,8 +15,8 @@ _CERTIFIED, _ONE_MEMBER, _PROOF = 1, 2, 4  # enum mkf_query_option
 
 @dataclass(frozen=True)
 class QueryResult(Generic[T]):
-    """vouched: 'certified', or why the value is one member's claim: 'trusted', 'one_member', 'older_members' or
-    'not_deterministic'. entry, time_ms: of the log and of the committee when it answered; 0 unless it is certified.
+    """vouched: 'certified', or why the value is one member's claim: 'trusted', 'one_member' or 'older_members'.
+    entry, time_ms: of the log and of the committee when it answered; 0 unless it is certified.
     proof: for check_answer(), if it was requested."""
     value: T
     vouched: str

@@ -669,7 +669,7 @@ class Bond(Part):
         """Sends a command or query by name: call('add', amount=5), or call('add', {'amount': 5}).
 
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
-        Under majority trust a query's answer is certified. Where that is not possible, it logs a warning; see query_with().
+        Under majority trust a query's answer is certified. One that reads a clock or a file fails; see query_with().
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
         call = _calls.find(self._calls, operation)
         make = _calls.prepare(call, _calls.arguments_of(call, arguments, fields))

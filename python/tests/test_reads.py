@@ -299,12 +299,11 @@ class BesideALiar(Basics, OnBank):
                     bank.call('balance', account=ACCOUNTS, timeout=PATIENCE)
                 self.assertEqual((refused.exception.words, refused.exception.certified), ('unknown: no such account', True))
 
-    def test_a_query_that_members_answer_differently_warns_or_fails(self):
-        with self.assertLogs('coalition') as logged, warnings.catch_warnings(action='error'):
-            self.assertGreater(self.bank.call('process', timeout=PATIENCE), 0)
-            result = self.bank.query_with('process', timeout=PATIENCE)
-        self.assertEqual((result.certified, result.vouched, len(logged.output)), (False, 'not_deterministic', 1))
-        self.assertRegex(logged.output[0], 'Process is not certified: .*reads a clock')
+    def test_a_query_that_members_answer_differently_fails(self):
+        with self.assertRaisesRegex(MosaikError, 'reads a clock') as failed:
+            self.bank.call('process', timeout=PATIENCE)
+        self.assertEqual(failed.exception.cause, 'not_certified')
+        self.assertGreater(self.bank.query_with('process', one_member=True, timeout=PATIENCE).value, 0)
         for option in 'certified', 'proof':
             with self.assertRaises(MosaikError) as failed:
                 self.bank.query_with('process', timeout=PATIENCE, **{option: True})
@@ -323,10 +322,8 @@ class BesideALiar(Basics, OnBank):
                     await me.query_with('bank', 'balance', {'account': ACCOUNTS}, proof=True)
                 self.assertTrue(refused.exception.certified)
                 self.assertIsNotNone(check_answer(refused.exception.proof, 'site', 'balance', {'account': ACCOUNTS}).refusal)
-                with self.assertLogs('coalition'):
-                    await me.call('bank', 'process')
                 with self.assertRaises(MosaikError) as failed:
-                    await me.query_with('bank', 'process', certified=True)
+                    await me.call('bank', 'process')
                 self.assertEqual(failed.exception.cause, 'not_certified')
         balance = self.save(2)
         asyncio.run(main())

@@ -6,7 +6,7 @@
  * log and to sign (group/requests/polled.h).
  *
  * One member's answer takes the place of a poll only on evidence that includes an honest member:
- * the protocols of their links, or their different answers at one entry. A timeout never causes it.
+ * the protocols of their links. A timeout never causes it.
  */
 #include "reader/poll_int.h"
 
@@ -187,6 +187,17 @@ static void poll_fallback_cb(struct mk_call *call, int status, const struct mk_o
     poll_report(p, status, &(struct mk_poll_result){outcome, p->fallback}, fault);
 }
 
+static void poll_refuse(struct mk_poll *p, enum mk_vouched why)
+{
+    struct mk_fault fault;
+
+    mk_fault_for(&fault, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED, "%s: %s",
+                 p->o.begins_read ? "no read transaction is possible"
+                                  : "the answer cannot be certified",
+                 mk_vouched_reason(why));
+    poll_fail(p, MK_ENOTSUP, &fault);
+}
+
 static void poll_fall_back(struct mk_poll *p, enum mk_vouched why)
 {
     struct mk_client *c = p->of->client;
@@ -195,11 +206,7 @@ static void poll_fall_back(struct mk_poll *p, enum mk_vouched why)
     int rv;
 
     if (p->o.must_certify) {
-        mk_fault_for(&fault, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED, "%s: %s",
-                     p->o.begins_read ? "no read transaction is possible"
-                                      : "the answer cannot be certified",
-                     mk_vouched_reason(why));
-        poll_fail(p, MK_ENOTSUP, &fault);
+        poll_refuse(p, why);
         return;
     }
     poll_detach(p);
@@ -371,7 +378,7 @@ static void poll_count(struct mk_poll *p, const struct mk_poll_vote *v, struct m
     if (p->is_decided && !poll_lingers(p))
         poll_conclude(p);
     else if (!p->is_decided && verdict == MK_POLL_NOT_DETERMINISTIC)
-        poll_fall_back(p, MK_VOUCHED_NOT_DETERMINISTIC);
+        poll_refuse(p, MK_VOUCHED_NOT_DETERMINISTIC);
     else if (verdict == MK_POLL_DIFFERS && !p->follows && !poll_awaits_repeat(p))
         poll_begin_following(p);
 }

@@ -42,11 +42,9 @@ def forgeries(p: Project) -> None:
 
 
 def one_members_word(p: Project) -> None:
-    """an answer that cannot be certified says so and warns once, and `certified` refuses it"""
+    """a query that the members answer differently fails, unless only one is asked"""
     page = p.tab('ann').connect()
-    first, again = (page('bank', 'call', 'process') for _ in range(2))
-    assert (first['certified'], first['vouched']) == (False, 'not_deterministic'), first
-    assert 'clock' in first['warnings'][0] and not again['warnings']
+    assert page('bank', 'call', 'process')['cause'] == 'not_certified'
     for option in 'certified', 'proof':
         assert page('bank', 'call', 'process', None, {option: True})['cause'] == 'not_certified'
     answer = page('bank', 'call', 'process', None, {'oneMember': True})

@@ -116,12 +116,9 @@ def reported(h: FourHosts) -> None:
 
 
 def not_deterministic(h: FourHosts) -> None:
-    """a query that reads its process id gets one member's answer and a warning, but no certificate"""
-    ran = call('pid', '--json')
-    assert ran.status == 0 and CLAIM in ran.err and 'reads a clock' in ran.err, ran
-    assert json.loads(ran.out) | {'answer': 0} == {'answer': 0, 'certified': False, 'vouched': 'not_deterministic'}
-    assert (ran := call('refuse_with_pid')).status == 1 and 'refuses' in ran.err and CLAIM in ran.err, ran
-    for options in ['--certified'], ['--proof', 'pid.proof']:
+    """a query that reads its process id fails, unless only one member is asked"""
+    assert (ran := call('refuse_with_pid')).status == 1 and 'reads a clock' in ran.err and 'refuses' not in ran.err, ran
+    for options in [], ['--certified'], ['--proof', 'pid.proof']:
         ran = call('pid', *options, '--json=errors')
         assert ran.status == 1 and '--one-member' in ran.err and json.loads(ran.out)['error']['cause'] == 'not_certified', ran
     assert not Path('pid.proof').exists()

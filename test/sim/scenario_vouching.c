@@ -247,14 +247,20 @@ static void test_one_odd_member_is_outvoted_and_reported(void **state)
     assert_true(mk_bytes_eq(expect_proof(NULL, "where", 0).answer, TEXT("x")));
 }
 
-static void test_a_query_that_is_not_deterministic_falls_back(void **state)
+static void test_a_query_that_is_not_deterministic_fails(void **state)
 {
     for (unsigned run = 0; run < 2 * COMMITTEES; run++) {
+        struct mk_query_result r;
+
         bed.is_paced = run % 2 == 1;
         open_committee(run / 2, 80 + run);
         say("a", "b", "c", "d");
-        (void)expect("where", MK_QUERY_BY_TRUST, NULL,
-                     run / 2 == DEFAULT_TRUST ? MK_VOUCHED_TRUSTED : MK_VOUCHED_NOT_DETERMINISTIC);
+        if (run / 2 == DEFAULT_TRUST) {
+            (void)expect("where", MK_QUERY_BY_TRUST, NULL, MK_VOUCHED_TRUSTED);
+        } else {
+            assert_int_equal(bed_ask(&r, "where", MK_QUERY_BY_TRUST, false), MK_ENOTSUP);
+            assert_int_equal(mk_fault_cause(&bed.fault), MK_CAUSE_NOT_CERTIFIED);
+        }
         expect_no_certificate("where");
         (void)bed_close(state);
     }
@@ -632,7 +638,7 @@ int main(int argc, char **argv)
         BED_TEST(test_behind_an_older_leader_one_member_is_not_believed),
         BED_TEST(test_a_query_completes_while_a_member_is_down),
         BED_TEST(test_one_odd_member_is_outvoted_and_reported),
-        BED_TEST(test_a_query_that_is_not_deterministic_falls_back),
+        BED_TEST(test_a_query_that_is_not_deterministic_fails),
         BED_TEST(test_two_different_answers_cause_no_fallback),
         BED_TEST(test_a_second_answer_from_an_earlier_entry_does_not_count),
         BED_TEST(test_only_a_report_with_two_members_signatures_warns),

@@ -96,10 +96,9 @@ def forgeries_over_mcp(_: Hosts) -> None:
 
 
 def one_members_word(_: Hosts) -> None:
-    """an answer that cannot be certified says so, and `certified` refuses it"""
+    """a query that the members answer differently fails, unless only one is asked"""
     for route in 'calls', 'queries':
-        answer = g.ask(f'{BANK}/{route}/process', b'')[1]
-        assert (answer['certified'], answer['vouched']) == (False, 'not_deterministic') and 'clock' in answer['warning'], answer
+        assert g.ask(f'{BANK}/{route}/process', b'') == (409, 'refused') and g.error['cause'] == 'not_certified', g.error
     for option in 'certified', 'proof':
         assert g.ask(f'{BANK}/queries/process?{option}=true', b'') == (409, 'refused') and g.error['cause'] == 'not_certified', g.error
     answer = g.ask(f'{BANK}/queries/process?one_member=true', b'')[1]
@@ -108,9 +107,7 @@ def one_members_word(_: Hosts) -> None:
     assert g.ask(f'{BANK}/queries/transfer', b'{"n": 0}') == (404, 'not_found')
     assert g.ask(f'{BANK}/calls/balance?certified', b'') == (400, 'argument') and '/queries/' in g.error['message']
     with Door('site', '--home', 'alice') as door:
-        answer = door.tool('call', role='bank', name='process')
-        assert (answer['certified'], answer['vouched']) == (False, 'not_deterministic') and 'clock' in answer['warning'], answer
-        assert door.fails('refused', 'call', role='bank', name='process', certified=True)['cause'] == 'not_certified'
+        assert door.fails('refused', 'call', role='bank', name='process')['cause'] == 'not_certified'
 
 
 def proofs(_: Hosts) -> None:

@@ -67,7 +67,7 @@ void mk_exec_note_vouched(struct mk_bond *b, int status, const struct mk_poll_re
 
     if (r == NULL || is_unanswered)
         return;
-    if (r->vouched == MK_VOUCHED_OLDER_MEMBERS || r->vouched == MK_VOUCHED_NOT_DETERMINISTIC)
+    if (r->vouched == MK_VOUCHED_OLDER_MEMBERS)
         mk_fault_for(&b->network->answer_warning, 0, MK_CAUSE_NOT_CERTIFIED,
                      "the answer of %.*s is one member's claim: %s", (int)b->reference.label.n,
                      b->reference.label.p, mk_vouched_reason(r->vouched));
