@@ -25,8 +25,9 @@ _Self = TypeVar('_Self', bound='Client')
 class Client:
     """A part of Agent. It is open inside `async with`."""
 
-    def __init__(self, setup: Setup, confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
-        self._confirm, self._door = confirm, Door(setup)
+    def __init__(self, setup: Setup, confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None,
+                 allow_stale: bool = False) -> None:
+        self._confirm, self._door, self._allow_stale = confirm, Door(setup), allow_stale
         self._openings = 0
         self.purse = Purse(self)
         self.wallet = Wallet(setup, self._call)
@@ -55,8 +56,10 @@ class Client:
                 answer, _ = await send(confirmed=True)
         if 'error' in answer:
             raise exception_of(answer['error'])
-        if 'as_of' in answer:  # most methods return only the items
-            warnings.warn(f'the hosts do not answer, so this is the copy of {answer["as_of"]}', stacklevel=4)
+        # Most methods return only the items. An overview has its date, and news is true at any age and now counts as read.
+        if 'as_of' in answer and not (self._allow_stale or tool == 'overview' or (tool == 'wait' and answer['items'])):
+            raise exception_of({'code': 'unreachable', 'cause': 'unreachable', 'applied': 'no', 'copy': answer,
+                                'what': f'the hosts do not answer; to read the copy of {answer["as_of"]}, give Agent() allow_stale=True'})
         if tool == 'read' and 'lost' in answer:
             warnings.warn(f'the first {answer["lost"]} items of {arguments["surface"]} are no longer retained', stacklevel=4)
         return dict(answer)

@@ -51,7 +51,8 @@ class Agent(Client, Sharing, Tasks):
     for a committee. confirm: asks a person a question where the mandate wants that. key_file: the key
     of an agent without a HOME, which its tickets name. attest: a file as for --attest. proxy: as for
     coalition.Agent. worker: whose claims, file reservations and news it uses; by default
-    $COALITION_WORKER, or the git worktree in which it is opened.
+    $COALITION_WORKER, or the git worktree in which it is opened. allow_stale: while the hosts are away,
+    read the gateway's last copy, if the mandate has `offline = true`.
 
     Actions return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
     """
@@ -61,11 +62,11 @@ class Agent(Client, Sharing, Tasks):
                  tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
                  key_file: Optional[Path] = None, attest: Optional[Path] = None,
                  confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None,
-                 proxy: Optional[str] = None, worker: Optional[str] = None) -> None:
+                 proxy: Optional[str] = None, worker: Optional[str] = None, allow_stale: bool = False) -> None:
         if home is not None and key_file is not None:
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
         warn_of_pin(file, expect)
-        super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy, worker), confirm)
+        super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy, worker), confirm, allow_stale)
         self._home = home
         self._organism_calls = Commands(self, direct=home is None)
 

@@ -5,6 +5,7 @@
 
 Speaks TAP.
 """
+import asyncio
 import json
 import os
 import re
@@ -15,6 +16,8 @@ import time
 from door_bed import door_pid
 from tap import PATIENCE, until
 from team_bed import play_in_team
+
+from coalition import Unreachable, aio
 
 TIMEOUT_S = 2
 NOTES = 'memory:notes'
@@ -119,6 +122,22 @@ def opted_in(team):
         assert is_dated(patient.tool('tasks'))
 
 
+def python(team):
+    """Python, whose items have no date, returns the copy only to a program that asks for it"""
+    async def attempt(read, **options):
+        async with aio.Agent(team.folder / 'bob/coalition.toml', home=team.folder / 'bob', timeout=TIMEOUT_S, **options) as me:
+            try:
+                return await read(me)
+            except Unreachable as e:
+                return e
+
+    for read in (lambda me: me.tasks()), (lambda me: me.read(NOTES, key='plan')):
+        refusal = asyncio.run(attempt(read))
+        assert isinstance(refusal, Unreachable) and 'allow_stale' in str(refusal) and is_dated(refusal.details['copy']), refusal
+        assert len(asyncio.run(attempt(read, allow_stale=True))) > 0
+    assert is_dated(asyncio.run(attempt(lambda me: me.overview())))
+
+
 def not_opted_in(team):
     """without the opt-in a read fails, and its error has what the agent has read or taken"""
     with team.door('cat', 1) as cat:
@@ -190,4 +209,4 @@ def removed(team):
         assert 'Printer' not in str(bob.value('wait', wait_s=0))
 
 
-play_in_team(prepare, opted_in, not_opted_in, export, altered, return_and_freeze, removed, go_on=False)
+play_in_team(prepare, opted_in, python, not_opted_in, export, altered, return_and_freeze, removed, go_on=False)

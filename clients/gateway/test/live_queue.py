@@ -517,7 +517,7 @@ def new_key(team):
 def python(team):
     """the asyncio API returns Queued, and its values name the task"""
     async def work():
-        async with aio.Agent(team.folder / 'bob/coalition.toml', home=team.folder / 'bob', timeout=1) as me:
+        async with aio.Agent(team.folder / 'bob/coalition.toml', home=team.folder / 'bob', timeout=1, allow_stale=True) as me:
             task = await me.post_task('From Python')
             assert isinstance(task, aio.Queued) and isinstance(await me.say('From Python'), aio.Queued)
             assert await me.update_task(task, note='Noted') == 0 and (await me.show_task(task)).text == 'From Python'
