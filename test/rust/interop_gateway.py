@@ -180,6 +180,18 @@ def mistakes(site: Site) -> None:
     assert site.ids['news'] in gateway('show', path).stdout
 
 
+def restricted(site: Site) -> None:
+    """a surface that only some may read is exported only if the file calls it public"""
+    acl = f'acl = [{{ require = "peers", peers = ["{"05" * 32}"] }}, {{ require = "readers" }}]\n'
+    (site.folder / 'restricted.toml').write_text(acl + DESK.read_text(encoding='utf-8'), encoding='utf-8')
+    path = site.folder / 'other.toml'
+    text = 'file = "restricted.toml"\n[mosaik]\nnetwork = "mosaik.universe"\n[[export]]\nsurface = "news"\n'
+    path.write_text(text, encoding='utf-8')
+    assert (ran := gateway('show', path)).returncode == 1 and 'public = true' in ran.stderr, ran
+    path.write_text(text + 'public = true\n', encoding='utf-8')
+    assert (ran := gateway('show', path)).returncode == 0, ran
+
+
 def exchange(site: Site) -> None:
     """10,000 items cross each way, in order and once, although the gateway is killed on the way"""
     peer = running(site).peer
@@ -276,7 +288,7 @@ def lints(_: Site) -> None:
 
 
 with Site() as shared:
-    failed = play([builds, mistakes, exchange, proofs, maps, plain, resumes, lints], shared)
+    failed = play([builds, mistakes, restricted, exchange, proofs, maps, plain, resumes, lints], shared)
     if failed and shared.process:
         for logged in shared.log().splitlines():
             note(logged)

@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::datum::{decode, read};
+use crate::datum::{decode, encode, read};
 use crate::warning::warn_once;
-use crate::{CoalitionConfig, Datum, Error, ErrorKind, Hasher, Result, UniqueId, sys};
+use crate::{AclClause, CoalitionConfig, Datum, Error, ErrorKind, Hasher, Result, UniqueId, sys};
 
 /// The shape of a surface. The crate has handles for streams and maps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,6 +133,11 @@ impl Component {
     /// The name and the layout of each ordered map that it publishes.
     pub fn ordered_maps(&self) -> impl Iterator<Item = (&str, &str)> {
         self.declared.iter().filter(|s| s.kind == ORDERED).map(|s| (&*s.name, &*s.layout))
+    }
+
+    /// Whether its ACL has the clause `readers`, so that its data is not public.
+    pub fn restricts_readers(&self) -> bool {
+        encode(&AclClause::GateReaders).is_ok_and(|clause| self.clauses.contains(&clause))
     }
 
     pub(crate) fn with_surfaces(&self, declared: Vec<Declared>) -> Self {

@@ -40,6 +40,8 @@ struct MosaikText {
 struct ExportText {
     component: Option<String>,
     surface: String,
+    #[serde(default)]
+    public: bool,
 }
 
 #[derive(Deserialize)]
@@ -152,6 +154,16 @@ impl ExportText {
         ensure!(
             matches!(surface.kind, SurfaceKind::Stream | SurfaceKind::Map),
             "{:?} is neither a stream nor a map",
+            self.surface
+        );
+        let is_restricted = file
+            .components()
+            .iter()
+            .any(|c| c.stable_id == surface.component && c.restricts_readers());
+        ensure!(
+            self.public || !is_restricted,
+            "the ACL of {:?} restricts its readers, but every mosaik peer can read an export; \
+             remove it, or add `public = true` if the owners agree",
             self.surface
         );
         Ok(surface)
