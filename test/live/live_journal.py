@@ -212,6 +212,10 @@ def dropping(hosts: Hosts) -> None:
     assert b'first value' not in stored('north')
     done = run('history', 'site', 'k', *OPERATOR, '--host', hosts.peer['north'])
     assert 'after the drop' in done.out and 'first value' not in done.out and 'in no journal' in done.err, done
+    assert done.status == 1, done
+    for option in ['--watch'], ['--count', 1]:
+        assert 'has a gap' in (cut := run('history', 'site', 'k', *OPERATOR, '--host', hosts.peer['north'], *option)).err and cut.status == 1, cut
+    must('history', 'site', 'k', *OPERATOR, '--host', hosts.peer['north'], *done.err.split('`')[1].split())
     assert run('history', 'site', *OPERATOR, '--host', hosts.peer['north'], '--complete').status == 1
     assert 'were dropped' in must('host', 'journal', 'north')
     assert values('k', *OPERATOR, '--complete') == WRITTEN

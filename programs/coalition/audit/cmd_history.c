@@ -298,8 +298,7 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
     }
     if (p->missing > 0)
         complain(STATUS_DONE,
-                 "warning: about %" PRIu64
-                 " commands, changes and reads before %s are in no journal",
+                 "about %" PRIu64 " commands, changes and reads before %s are in no journal",
                  p->missing,
                  p->resumes_ms > 0 ? mk_date_text(p->resumes_ms / 1000, date) : "the next one");
     h->missing += p->missing;
@@ -337,6 +336,13 @@ static void history_say_nothing(const struct history *h)
                  h->surface != NULL ? "changes" : "records", since, doubt);
 }
 
+static int history_report_gap(const struct mk_journal_page *p)
+{
+    return complain(STATUS_CHECK,
+                    "the history has a gap; to accept that, go on from here with `--after %s`",
+                    p->cursor);
+}
+
 static int history_conclude(const struct history *h, const struct mk_journal_page *p)
 {
     if (p->behind > 0 && h->folder != NULL)
@@ -347,6 +353,8 @@ static int history_conclude(const struct history *h, const struct mk_journal_pag
                  "warning: about %" PRIu64
                  " of the newest commands and changes are in no journal yet",
                  p->behind);
+    if (h->missing > 0 && !h->complete)
+        return history_report_gap(p);
     if (h->printed == 0)
         history_say_nothing(h);
     if (!h->complete)
@@ -419,6 +427,9 @@ static int history_read_all(struct history *h)
         history_print_page(h, &page);
         if (!page.more && !h->watch)
             return history_conclude(h, &page);
+        /* A watch has no end at which to fail, and a count ends early. */
+        if (h->missing > 0 && (h->watch || (h->count > 0 && h->printed >= h->count)))
+            return history_report_gap(&page);
         has_ended |= !page.more;
     }
     return 0;
