@@ -147,6 +147,19 @@ def mistakes():
         assert '--dir' in done.stderr and done.stdout == '', done
 
 
+def silent_committee():
+    """a committee that does not answer is left out only if the owner chooses the others"""
+    Path('far.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "far"\ncommittee = ["{must("key", "new", "far.key")}@{place()[0]}"]\n'
+                                'surface = [{ kind = "map", name = "m", layout = "u16>str" }]\n', encoding='utf-8')
+    far = f'{{ role = "far", stable_id = "{must("stable-id", "far").split()[0]}", config = "far.toml" }}, '
+    without_atlas = re.sub('(?m)^atlas.*', '', Path('harbour.toml').read_text(encoding='utf-8'))  # its id depends on the members
+    Path('wider.toml').write_text(without_atlas.replace('organism = [', 'organism = [' + far), encoding='utf-8')
+    words = join_words('chooser', 'east', '--replaces', 'east', '--timeout', 3, site='wider.toml')
+    refused(3, 'no member of far answers; check the network, choose the others with --component', *words)
+    assert not os.path.exists('chooser/node.toml')
+    assert len(ask(*words, '--component', 'berths')['components']) == 1
+
+
 def replacing():
     """a dead host is replaced in both committees with four commands; an impostor gets nothing"""
     kill('east')
@@ -254,7 +267,7 @@ def main():
         os.chdir(folder)
         os.environ['HOME'] = os.environ['XDG_CONFIG_HOME'] = folder
         try:
-            failed = play([founding, mistakes, replacing, adding, removing, growing], go_on=False)
+            failed = play([founding, mistakes, silent_committee, replacing, adding, removing, growing], go_on=False)
         finally:
             kill(*list(nodes))
             run('host', 'stop', 'east2')

@@ -2,7 +2,6 @@
 #include "join_survey.h"
 #include "change_text.h"
 #include "followed.h"
-#include "hosting.h"
 #include "operate/owners.h"
 #include "routes.h"
 
@@ -150,15 +149,12 @@ static bool survey_is_on_common_hosts(const struct join_survey *s, const struct 
 
 static int survey_check_answers(const struct join_survey *s, const struct join_wish *w)
 {
+    const struct join_committee *silent = NULL;
     bool any = false;
 
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
-        const bool has_keys =
-            c->component.organism != NULL && coa_hosting_of(c->component.organism->service) != NULL;
-        const bool needed = w->n_components > 0
-                                ? survey_is_named(c, w)
-                                : survey_can_run(c) &&
-                                      (c->component.is_module || (has_keys && w->replaces != NULL));
+        /* Only a committee's answer says whether this host belongs in it. */
+        const bool needed = w->n_components > 0 ? survey_is_named(c, w) : survey_can_run(c);
 
         any |= c->answered;
         if (needed && !survey_can_run(c))
@@ -166,13 +162,14 @@ static int survey_check_answers(const struct join_survey *s, const struct join_w
                             "%s has no file with a `committee` for %s; use that organism's own "
                             "handshake",
                             w->handshake, c->name);
-        if (needed && !c->answered)
-            return complain(STATUS_TIMEOUT,
-                            "no member of %s answers; check the network, or " SURVEY_ADVICE,
-                            c->name);
-        if (w->n_components == 0 && survey_can_run(c) && !c->answered && s->n > 1)
-            complain(STATUS_DONE, "warning: no member of %s answers, so it is left out", c->name);
+        if (needed && !c->answered && silent == NULL)
+            silent = c;
     }
+    if (silent != NULL)
+        return complain(STATUS_TIMEOUT,
+                        "no member of %s answers; check the network, %sor " SURVEY_ADVICE,
+                        silent->name,
+                        any && w->n_components == 0 ? "choose the others with --component, " : "");
     return any ? 0
                : complain(STATUS_TIMEOUT,
                           "no committee of %s answers; check the network, or " SURVEY_ADVICE,
