@@ -20,9 +20,9 @@
 
 #include <string.h>
 
-#define MARK "# neutral-form: "
-#define MARK_DEFAULTS "# neutral-defaults: "
-#define MARK_CONTENT "# neutral-content: "
+#define MARK COA_NEUTRAL_PREFIX "form: "
+#define MARK_DEFAULTS COA_NEUTRAL_PREFIX "defaults: "
+#define MARK_CONTENT COA_NEUTRAL_PREFIX "content: "
 #define NEUTRAL_MAX (1u << 20)    /* bytes of the line */
 #define NEUTRAL_LAYOUT_MAX 65536u /* as in [[surface]] */
 

@@ -6,6 +6,8 @@
 #include <internal/calls.h>
 #include <internal/json.h>
 
+#define COA_NEUTRAL_PREFIX "# neutral-" /* begins each comment that a program reads */
+
 /** What coa_organism_file.published points to. */
 struct neutral {
     struct coa_service service;

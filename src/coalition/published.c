@@ -1,7 +1,8 @@
 /* published.c - see published.h.
  *
  * An operator's paths mean nothing elsewhere, and may lead out of the folder. So each is replaced
- * in the text by a name that follows from the member's place: "lattice-2-unseal.toml". */
+ * in the text by a name that follows from the member's place: "lattice-2-unseal.toml".
+ * Comments are the owners' private notes, and are removed. */
 #include "coalition/published.h"
 #include "coalition/neutral.h"
 
@@ -10,6 +11,7 @@
 
 #include <coalition/changes.h>
 #include <internal/calls.h>
+#include <internal/commented.h>
 #include <internal/utf16.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -167,6 +169,7 @@ struct gathering {
     json_t *files;
     const char *path;
     struct coa_loader *loader;
+    bool keeps_comments;
     struct coa_tree root;
     struct mk_buf text;
     struct mk_arena arena;
@@ -175,7 +178,7 @@ struct gathering {
 
 static int published_gather_as(json_t *files, const char *path, const char *stem,
                                enum coa_file_kind expected, struct coa_loader *loader,
-                               struct mk_fault *reterr);
+                               bool keeps_comments, struct mk_fault *reterr);
 
 /** Gathers the file that a key names, if it is stated. The parser has read the same files, so one
  * that is missing is optional, and any other error is that of a disabled member. Such a file is not
@@ -189,7 +192,7 @@ static int published_follow(struct gathering *g, const char *key, const char *st
     if (named == NULL || named->kind != TOML_TEXT)
         return 0;
     rv = published_gather_as(g->files, mk_files_beside(&g->arena, g->path, named->text), stem,
-                             expected, g->loader, g->fault);
+                             expected, g->loader, g->keeps_comments, g->fault);
     if (rv != 0 && rv != MK_ENOTFOUND)
         json_array_append_new(g->files, json_pack("{s:s+,s:s}", "name", stem, ".toml", "text",
                                                   "# The publisher could not read this file.\n"));
@@ -241,6 +244,7 @@ static int published_gather_text(struct gathering *g, struct mk_bytes bytes, con
     static const char *const kinds[] = {"coalition", "organism", "lattice"};
     enum coa_file_kind kind;
     json_t *file;
+    bool is_toml;
     int rv = coa_file_kind(&kind, g->path, bytes, g->fault);
 
     if (rv != 0)
@@ -250,8 +254,12 @@ static int published_gather_text(struct gathering *g, struct mk_bytes bytes, con
     stem = stem != NULL ? stem : kinds[kind];
     file = json_pack("{s:s+}", "name", stem, ".toml");
     json_array_append_new(g->files, file);
-    mk_buf_put(&g->text, bytes.p, bytes.n);
-    if (coa_toml_parse(&g->root, g->path, bytes, &g->arena, g->fault) == 0) /* or it is hex */
+    is_toml = coa_toml_parse(&g->root, g->path, bytes, &g->arena, g->fault) == 0; /* or it is hex */
+    if (is_toml && !g->keeps_comments)
+        coa_toml_put_uncommented(&g->text, bytes, COA_NEUTRAL_PREFIX);
+    else
+        mk_buf_put(&g->text, bytes.p, bytes.n);
+    if (is_toml)
         rv = published_follow_all(g, kind, stem);
     if (kind == COA_FILE_ORGANISM)
         published_add_neutral(g);
@@ -261,9 +269,9 @@ static int published_gather_text(struct gathering *g, struct mk_bytes bytes, con
 
 static int published_gather_as(json_t *files, const char *path, const char *stem,
                                enum coa_file_kind expected, struct coa_loader *loader,
-                               struct mk_fault *reterr)
+                               bool keeps_comments, struct mk_fault *reterr)
 {
-    struct gathering g = {files, path, loader, .fault = reterr};
+    struct gathering g = {files, path, loader, keeps_comments, .fault = reterr};
     struct published inner = {0};
     struct mk_buf read = {0};
     int rv = loader->load(loader, path, &read, reterr);
@@ -283,5 +291,18 @@ static int published_gather_as(json_t *files, const char *path, const char *stem
 int coa_published_gather(json_t *files, const char *path, struct coa_loader *loader,
                          struct mk_fault *reterr)
 {
-    return published_gather_as(files, path, NULL, COA_FILE_COALITION, loader, reterr);
+    return published_gather_as(files, path, NULL, COA_FILE_COALITION, loader,
+                               /* keeps_comments= */ false, reterr);
+}
+
+json_t *coa_published_with_comments(const char *path, struct coa_loader *loader)
+{
+    json_t *files = json_array();
+    struct mk_fault unused;
+
+    if (published_gather_as(files, path, NULL, COA_FILE_COALITION, loader,
+                            /* keeps_comments= */ true, &unused) == 0)
+        return files;
+    json_decref(files);
+    return NULL;
 }

@@ -64,6 +64,10 @@ void coa_tree_drop(struct coa_tree *t, struct coa_tree *child);
 /** Size, UTF-8, nesting and dots. As coa_toml_parse. */
 int coa_toml_scan(const char *file, struct mk_bytes bytes, struct mk_fault *reterr);
 
+/** Appends a valid TOML text without its comments, except those that begin a line with `kept`. The
+ * other lines keep their numbers. */
+void coa_toml_put_uncommented(struct mk_buf *out, struct mk_bytes bytes, const char *kept);
+
 /** toml++ itself, for coa_toml_parse. Returns 0, or MK_EMALFORMED with place and description. */
 [[nodiscard]] int coa_toml_parse_scanned(struct coa_tree *ret, struct mk_bytes bytes,
                                          struct mk_arena *arena, struct toml_place *ret_at,

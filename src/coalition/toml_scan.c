@@ -177,6 +177,26 @@ int coa_toml_scan(const char *file, struct mk_bytes bytes, struct mk_fault *rete
     return 0;
 }
 
+void coa_toml_put_uncommented(struct mk_buf *out, struct mk_bytes bytes, const char *kept)
+{
+    struct scan s = {.p = bytes.p, .end = bytes.n > 0 ? bytes.p + bytes.n : bytes.p, .at = {1, 1}};
+
+    while (s.p < s.end) {
+        const uint8_t *from = s.p;
+        const bool is_comment = *s.p == '#';
+        const bool stays = !is_comment || (s.at.column == 1 && scan_sees(&s, kept));
+
+        if (is_comment) {
+            while (s.p < s.end && *s.p != '\n' && *s.p != '\r')
+                scan_step(&s);
+        } else if (!scan_skip_quoted(&s)) {
+            scan_step(&s);
+        }
+        if (stays)
+            mk_buf_put(out, from, (size_t)(s.p - from));
+    }
+}
+
 int coa_toml_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
                    struct mk_arena *arena, struct mk_fault *reterr)
 {

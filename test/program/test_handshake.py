@@ -269,6 +269,21 @@ def composite(folder):
     subprocess.run(['cc', '-fsyntax-only', '-Werror', f'-I{ROOT}/include', write(folder, 'c.c', got['config_c'])], check=True)
 
 
+def comments(folder):
+    """no comment is published, and texts and ids stay as they are"""
+    kept = 'description = """a # b\n# c \\""" # d"""'
+    organism = write(folder, 'o.toml', f'\ufeff# secret\r\nschema_version = 1 # a "secret\r\nkind = "organism"\nname = \'o#1\'#secret\n{kept}\n'
+                     'acl = [ # secret\n]\n  # neutral-secret\n[content]\ntype = "board"\n# secret')
+    stable_id = run('stable-id', 'o#1')[1].split()[0]
+    whole = write(folder, 'c.toml', '# secret\nschema_version = 1\ninstance_name = "c"\n'
+                  f'[[organism]] # secret\nrole = "o"\nstable_id = "{stable_id}"\nconfig = "o.toml" # secret\n')
+    for path in organism, whole:
+        texts = ''.join(file['text'] for file in handshake(path, folder)[1]['files'])
+        assert 'secret' not in texts and kept in texts and '\n# neutral-form: ' in texts, texts
+    published = write(folder, 'published.toml', handshake(organism, folder)[1]['files'][0]['text'])
+    assert facts('organism', published)['organism_id'] == facts('organism', organism)['organism_id']
+
+
 def every_service(folder):
     """the example of each service has a handshake that names its machine"""
     for path in glob.glob(os.path.join(ROOT, 'organisms', '*', 'example.toml')):
@@ -276,5 +291,5 @@ def every_service(folder):
         assert all(c['machine']['signature'] for c in got.get('modules', [got]) if c.get('shipped', True)), path
 
 
-frame.main(composite, every_service, complete, roll_call, taken_away, shows_pin, not_shipped, strangers_text, same_bytes,
+frame.main(composite, comments, every_service, complete, roll_call, taken_away, shows_pin, not_shipped, strangers_text, same_bytes,
            members, members_keys)

@@ -9,6 +9,7 @@
 
 #include <coalition/report.h>
 #include <internal/calls.h>
+#include <internal/commented.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -37,12 +38,30 @@ static struct mk_id public_hash(const json_t *files)
     return hash;
 }
 
+static const char *public_folder_of(const json_t *files, struct mk_arena *arena)
+{
+    const struct mk_id hash = public_hash(files);
+
+    return mk_arena_printf(arena, HOST_PUBLIC_FOLDER "/%.16s", MK_HEX(&hash));
+}
+
+/* Release 0.7.0 named the folder after texts that still had their comments. */
+static const char *public_find_folder(const struct host_public *p, struct mk_arena *arena)
+{
+    json_t *commented = coa_published_with_comments(p->source, disk_loader());
+    const char *stored = commented != NULL ? public_folder_of(commented, arena) : NULL;
+
+    json_decref(commented);
+    return stored != NULL && path_exists(host_path(arena, p->dir, stored))
+               ? stored
+               : public_folder_of(p->files, arena);
+}
+
 int host_public_read(struct host_public *ret, const char *source, const char *dir,
                      struct mk_arena *arena)
 {
     struct coa_handshake handshake;
     struct mk_fault fault;
-    struct mk_id hash;
     json_t *facts, *files;
 
     if (coa_handshake_make(&handshake, source, disk_loader(), &fault) != 0)
@@ -53,9 +72,8 @@ int host_public_read(struct host_public *ret, const char *source, const char *di
     coa_handshake_done(&handshake);
     if (files == NULL)
         return complain(STATUS_USAGE, "%s: its files cannot be copied", source);
-    hash = public_hash(files);
     *ret = (struct host_public){.source = source, .dir = dir, .files = files};
-    ret->folder = mk_arena_printf(arena, HOST_PUBLIC_FOLDER "/%.16s", MK_HEX(&hash));
+    ret->folder = public_find_folder(ret, arena);
     ret->first = mk_arena_printf(arena, "%s/%s/%s", dir, ret->folder,
                                  text_at(json_array_get(files, 0), "name"));
     return 0;
