@@ -53,8 +53,11 @@ export class Accounts {
   withdrawInvitation(key: string): Promise<void>;
   /** Says what a link would do, and changes nothing. */
   inspect(link: string): Promise<Offer>;
-  /** Creates an account. `link` may be left out if the organism lets anybody join. */
-  join(options: { link?: string; name: string; deviceName: string }): Promise<Account>;
+  /**
+   * Creates an account. `link` may be left out if the organism lets anybody join. `printed` is a key from
+   * newRecoveryKey() that the user has saved. With `false` the account has none, and is lost with its devices.
+   */
+  join(options: { link?: string; name: string; deviceName: string; printed: string | false }): Promise<Account>;
 
   /** A link that adds one device to this account. It lasts 10 minutes. */
   linkDevice(): Promise<Link>;

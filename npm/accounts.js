@@ -4,7 +4,7 @@
 // an earlier attempt or another tab may have succeeded.
 import {dismissIfShown, formatLink, pageAddress, parseLink} from './account-links.js';
 import {CoalitionError, checkOptions} from './error.js';
-import {recoverySecret} from './recovery-key.js';
+import {checkRecoveryKey, recoverySecret} from './recovery-key.js';
 
 export {dismissLink, findLink} from './account-links.js';
 export {checkRecoveryKey, newRecoveryKey} from './recovery-key.js';
@@ -89,18 +89,23 @@ export class Accounts {
     return this.#as(parsed.secret, (key) => this.#offer(key, parsed));
   }
 
-  /** @param {{link?: string, name: string, deviceName: string}} options */
+  /** @param {{link?: string, name: string, deviceName: string, printed: string | false}} options */
   async join(options) {
-    checkOptions(options, ['link', 'name', 'deviceName']);
-    const {name, deviceName} = options;
+    checkOptions(options, ['link', 'name', 'deviceName', 'printed']);
+    const {name, deviceName, printed} = options;
     checkTexts({name, deviceName});
+    if (printed !== false && typeof printed !== 'string') {
+      throw new CoalitionError('invalid', 'show the user a key from newRecoveryKey(), and give it as `printed`; with `printed: false`, a lost device loses the account');
+    }
+    if (printed !== false) checkRecoveryKey(printed);
+    const protect = async (/** @type {Account} */ account) => printed === false ? account : this.setRecoveryKey(printed);
     if (options.link === undefined) {
-      return this.#enter(() => true, () => this.#call('join', {name, device_name: deviceName}));
+      return protect(await this.#enter(() => true, () => this.#call('join', {name, device_name: deviceName})));
     }
     return this.#useLink(parseLink(options.link, 'invitation'), (profile, key) => profile.account.invitation === key.peer, async (key) => {
       await this.#call('use_invitation', {device: this.#client.peer}, key);
       await this.#call('join', {name, device_name: deviceName, invitation: key.peer});
-    });
+    }, protect);
   }
 
   async linkDevice() {
@@ -255,14 +260,15 @@ export class Accounts {
   /**
    * The link stays in the address bar while another attempt can succeed, so that a reload does not lose it.
    * @param {Parsed} link @param {(profile: any, key: Client) => boolean} isWanted @param {(key: Client, offer: Offer) => Promise<void>} steps
+   * @param {(account: Account) => Promise<Account>} finish also runs if an earlier attempt has made the steps
    */
-  #useLink(link, isWanted, steps) {
+  #useLink(link, isWanted, steps, finish = async (account) => account) {
     return this.#as(link.secret, async (key) => {
       try {
         const account = await this.#enter((profile) => isWanted(profile, key), async () => {
           const offer = await this.#offer(key, link);
           await steps(key, offer).catch((error) => this.#explain(error, key, link));
-        });
+        }).then(finish);
         dismissIfShown(link);
         return account;
       } catch (error) {

@@ -154,8 +154,8 @@ def accepting(link: str, confirm: bool = True) -> tuple[object, ...]:
     return 'acceptLink', {'link': link, 'deviceName': 'phone', 'confirm': confirm}
 
 
-def joining(link: str, name: str) -> tuple[object, ...]:
-    return 'join', {'link': link, 'name': name, 'deviceName': 'laptop'}
+def joining(link: str, name: str, printed: object = False) -> tuple[object, ...]:
+    return 'join', {'link': link, 'name': name, 'deviceName': 'laptop', 'printed': printed}
 
 
 def notes(device: Device) -> list[str]:
@@ -200,14 +200,19 @@ def first_user(s: Story) -> None:
     s.secrets.append(Path('first.key').read_text(encoding='ascii').split()[1])
     link = s.laptop.open(f'https://club.example/#invite={s.secrets[-1]}')
     assert s.laptop('inspect', link).keys() == {'kind', 'expires'}
+    assert 'newRecoveryKey' in s.laptop.fails('invalid', 'accounts', 'join', {'link': link, 'name': 'Ann', 'deviceName': 'laptop'})
+    s.printed = s.laptop.do('library', 'newRecoveryKey')
+    s.laptop.fails('typo', 'accounts', *joining(link, 'Ann', s.printed[:-1]))
+    assert s.laptop('current') is None
     s.laptop.fails('timeout', 'hurried', *joining(link, 'Ann'))
     assert 'choose another' in s.laptop.fails('rule', 'accounts', *joining(link, 'nobody'))
     s.laptop.shows_link(True)
     for calls in range(1, 6):  # the last of these has joined, and has not learnt it
-        assert s.laptop.attempt('cutOff', calls, *joining(link, 'Ann'))['error']['message'] == 'cut off'
+        assert s.laptop.attempt('cutOff', calls, *joining(link, 'Ann', s.printed))['error']['message'] == 'cut off'
         if s.laptop('current'):
             break
-    account = s.laptop(*joining(s.laptop.open(link), 'Ann'))
+    account = s.laptop(*joining(s.laptop.open(link), 'Ann', s.printed))
+    assert 'recoveryKey' in account
     s.laptop.shows_link(False)
     s.account = account['id']
     assert account['mayInvite'] and s.laptop.do('call', 'whoami') == s.account != s.laptop.peer
@@ -265,8 +270,7 @@ def privacy(s: Story) -> None:
 
 def lost_laptop(s: Story) -> None:
     """the removed laptop can neither write nor read, and its watch ends; the phone keeps the account"""
-    s.printed = s.laptop.do('library', 'newRecoveryKey')
-    assert s.laptop('setRecoveryKey', s.printed) == s.laptop('setRecoveryKey', s.printed)
+    assert s.laptop('setRecoveryKey', s.printed) == s.laptop('current')
     s.laptop.do('watch', 'posts')
     s.phone.do('call', 'post', {'text': 'before'})
     until(lambda: 'before' in s.laptop.do('events'), 'the post')
@@ -308,8 +312,9 @@ def public_club(s: Story) -> None:
     s.found('public')
     for device in s.laptop, s.phone, s.bob:
         device.renew('public')
-    ann = s.laptop('join', {'name': 'Ann', 'deviceName': 'laptop'})
-    assert s.laptop('join', {'name': 'Ann', 'deviceName': 'laptop'}) == ann
+    joins = 'join', {'name': 'Ann', 'deviceName': 'laptop', 'printed': s.laptop.do('library', 'newRecoveryKey')}
+    ann = s.laptop(*joins)
+    assert s.laptop(*joins) == ann and 'recoveryKey' in ann
     s.laptop.do('call', 'note', {'text': 'my secret'})
     s.phone(*accepting(s.link(s.laptop, 'linkDevice')))
     s.phone('removeDevice', s.laptop.peer)
@@ -317,7 +322,7 @@ def public_club(s: Story) -> None:
         assert 'not a device' in s.laptop.fails('rule', *step)
     s.laptop.fails('no_account', 'accounts', 'linkDevice')
     assert [entry['key'] for entry in s.laptop.do('range', 'members')] == [ann['id']]
-    s.bob('join', {'name': 'Bob', 'deviceName': 'laptop'})
+    assert 'recoveryKey' not in s.bob('join', {'name': 'Bob', 'deviceName': 'laptop', 'printed': False})
     assert notes(s.bob) == [] and notes(s.phone) == ['my secret']
     s.bob.fails('private', 'range', 'notes')
 

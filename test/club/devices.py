@@ -16,6 +16,7 @@ class Device:
         self('open', link)
         self('fill', 'Your name', name)
         self('fill', 'Name of this device', self.name)
+        self('keyboard', 'I have printed it or written it down', ' ')
         self('click', 'Join')
         self('sees', 'You are settled up')
 

@@ -51,7 +51,7 @@ const steps = {
 
   /** Presses Tab until the control with this name has the focus, and then types. */
   async keyboard(page, name, text) {
-    const control = button(page, name).or(field(page, name));
+    const control = button(page, name).or(field(page, name)).or(page.getByRole('checkbox', {name, exact: true}));
     for (let presses = 0; !await control.evaluate((element) => element === document.activeElement); presses++) {
       assert(presses < 40, `Tab does not reach ${name}`);
       await page.keyboard.press('Tab');

@@ -6,6 +6,7 @@ from devices import Device
 from tap import until
 
 ARABIC, MARKUP, LONG = 'ليلى الحسن', '<img src=x onerror=alert(1)>\u2069\u202e', 'Wolfeschlegelsteinhausenbergerdorff-Featherstone'
+RECOVERY_KEYS: dict[str, str] = {}
 
 
 def published(bed: Bed) -> None:
@@ -22,9 +23,13 @@ def joining(bed: Bed) -> None:
     ann('open', bed.invitation())
     ann('sees', 'Join the club')
     ann('look', 'join')
-    ann('keyboard', 'Your name', 'Ann Okafor\n')
-    ann('sees', 'This browser may delete your key')
+    [RECOVERY_KEYS['ann']] = ann('texts', '.secret')
+    ann('keyboard', 'Your name', 'Ann Okafor')
+    ann('keyboard', 'I have printed it or written it down', ' ')
+    ann('keyboard', 'Join', '\n')
+    ann('sees', 'You are settled up')
     ann('keyboard', 'Account', '\n')
+    ann('sees', 'This browser may delete your key')
     ann('keyboard', 'Create an invitation', '\n')
     link = ann('value', 'Link')
     ann('look', 'invitation')
@@ -119,13 +124,11 @@ def account(bed: Bed) -> None:
     ann('keyboard', 'Remove Phone', '\n')
     ann('look', 'remove')
     ann('press', 'Escape')
-    ann('keyboard', 'Create a recovery key', '\n')
+    ann('keyboard', 'Replace the key', '\n')
     [printed] = ann('texts', '.secret')
     ann('look', 'recovery-key')
     assert printed in (paper := ann('print')) and 'Locker' not in paper and 'Your devices' not in paper, paper
     ann('keyboard', 'Activate this key', '\n')
-    ann('click', 'Replace the key')
-    ann('click', 'Activate this key')
     ann('sees', 'replaces your recovery key')
     ann('look', 'new-recovery-key')
     ann('click', 'Keep the present key')
@@ -133,11 +136,11 @@ def account(bed: Bed) -> None:
 
     spare('open', bed.origin)
     spare('click', 'Use a recovery key')
-    spare('fill', 'Recovery key', printed[:-1])
+    spare('fill', 'Recovery key', RECOVERY_KEYS['ann'][:-1])
     spare('click', 'Recover')
     until(lambda: spare('texts', 'dialog [role=alert]'), 'the typo to be named')
     spare('look', 'recover')
-    spare('fill', 'Recovery key', printed)
+    spare('fill', 'Recovery key', RECOVERY_KEYS['ann'])
     spare('click', 'Recover')
     spare.has_note('Locker 17, code 4821')
     ann('sees', 'This device has no account')

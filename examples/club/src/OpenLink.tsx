@@ -1,5 +1,5 @@
 // What an invitation or a device's link opens. It says what the link would do, and asks first.
-import type {Offer} from 'coalition-client/accounts';
+import {newRecoveryKey, type Offer} from 'coalition-client/accounts';
 import {useCallback, useEffect, useState} from 'react';
 
 import {type Action, attempt, Failure, useAction} from './action';
@@ -12,6 +12,7 @@ export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
   const {accounts, client, live} = useClub();
   const [offer, setOffer] = useState<Offer>();
   const [inspecting, setInspecting] = useState<Action>({busy: true});
+  const [printed] = useState(newRecoveryKey);
   const using = useAction();
   const inspect = useCallback(() => void attempt(() => accounts.inspect(link), setOffer, setInspecting), [accounts, link]);
   useEffect(inspect, [inspect]);
@@ -21,7 +22,7 @@ export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
   // The form has shown the account, so submitting it confirms that one.
   const enter = (name: string, deviceName: string) => offer?.kind === 'device'
     ? accounts.acceptLink({link, deviceName, confirm: ({account}) => account === offer.account})
-    : accounts.join({link, name, deviceName});
+    : accounts.join({link, name, deviceName, printed});
   const submit = submitted((field) => using.run(() => enter(field('name'), field('device')), () => live.includes().then(onDone)));
 
   return (
@@ -40,6 +41,11 @@ export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
         </p>
       </>}
       {offer && <DeviceName/>}
+      {offer?.kind === 'invitation' && client.storage !== 'none' && <>
+        <p>This recovery key for {location.host} restores your account if you lose this device. Whoever has it can take over your account.</p>
+        <p className="secret" translate="no">{printed}</p>
+        <label className="check"><input type="checkbox" required/>I have printed it or written it down</label>
+      </>}
       {client.storage === 'none' && <StorageWarning/>}
       <Failure action={offer ? using : inspecting}/>
       <div className="actions">

@@ -99,7 +99,7 @@ def customer_is_invited(ops: Operators) -> None:
     people = ops.users.bank
     person = people.enrol(3, NodeDevice)
     link = people.accounts(people.clerks[2].devices[0], 'invite', {})['url']
-    people.accounts(person.devices[0], 'join', {'link': link, 'name': 'Me', 'deviceName': 'Laptop'})
+    people.accounts(person.devices[0], 'join', {'link': link, 'name': 'Me', 'deviceName': 'Laptop', 'printed': False})
     people.customers.append(person)
 
 
