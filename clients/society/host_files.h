@@ -1,4 +1,5 @@
-/* host_files.h - which hosts lack attachments or archived tasks (internal/filestore.h). */
+/* host_files.h - which hosts lack attachments or archived tasks (internal/filestore.h), or old
+ * notes and traces (archive.h). */
 #ifndef SOCIETY_HOST_FILES_H
 #define SOCIETY_HOST_FILES_H
 
@@ -13,6 +14,9 @@ struct society_statuses {
     size_t n;
 };
 void society_statuses_done(struct society_statuses all);
+
+/** Adds `archive` to the status of the host in that folder. */
+void society_host_files_report(json_t *io_status, const char *folder);
 
 /** Asks the hosts that are linked in net for their status. Given. */
 struct society_statuses society_host_files_ask(struct mk_network *net,

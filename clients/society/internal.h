@@ -15,6 +15,7 @@
 #include "society.h"
 #include "view.h"
 
+#include <internal/status_reporter.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -135,6 +136,7 @@ struct society_node {
     struct mk_buf news;
     struct mk_fault troubles[9];
     struct society_keeper keeper;
+    struct mk_status_reporter reporter;
     struct membership_proposals proposals;
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */
     struct mk_id told;           /* the hash of the last proposals that the owner was told of */

@@ -1,5 +1,6 @@
 /* node.c - see society.h. */
 #include "gateway/directory/roots.h"
+#include "host_files.h"
 #include "internal.h"
 #include "trouble.h"
 
@@ -88,6 +89,12 @@ static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
     return rv != 0 ? rv : mk_issuer_signer_delegate(s->o.signer, &s->registrar, reterr);
 }
 
+static void node_report(struct mk_status_reporter *r, json_t *io_status)
+{
+    society_host_files_report(io_status,
+                              mk_container_of(r, struct society_node, reporter)->o.folder);
+}
+
 int society_node_open(struct society_node **ret, const struct society_node_options *o,
                       struct mk_fault *reterr)
 {
@@ -103,6 +110,8 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     *ret = s;
     s->o = *o;
     s->registrar.decide = society_registrar_decide;
+    s->reporter.report = node_report;
+    mk_node_set_status_reporter(o->node, &s->reporter);
     society_keep_open(s);
     society_old_notes_open(s);
     society_keep_tasks_open(s);
@@ -191,6 +200,7 @@ void society_node_close(struct society_node *s)
 {
     if (s == NULL)
         return;
+    mk_node_set_status_reporter(s->o.node, NULL);
     mk_timer_stop(&s->timer);
     society_announcer_done(&s->announcer);
     society_renewals_save(s);

@@ -132,12 +132,13 @@ struct mk_node {
     struct mk_store_wait purge; /* host/freed.c */
     struct mk_relaying *relaying;
     struct mk_signature_pool *signatures;
-    struct mk_proposals *proposals; /* NULL unless the program has opened them */
-    struct mk_code_reporter *code;  /* NULL: the program reports no code */
-    struct mk_buf unstarted;        /* struct mk_unstarted */
-    struct mk_service status_of;    /* status/forward.c */
-    struct mk_list forwards;        /* its open questions */
-    struct mk_task offer;           /* our entry names all that is here, at the end of the turn */
+    struct mk_proposals *proposals;      /* NULL unless the program has opened them */
+    struct mk_status_reporter *reporter; /* may be NULL */
+    struct mk_code_reporter *code;       /* NULL: the program reports no code */
+    struct mk_buf unstarted;             /* struct mk_unstarted */
+    struct mk_service status_of;         /* status/forward.c */
+    struct mk_list forwards;             /* its open questions */
+    struct mk_task offer; /* our entry names all that is here, at the end of the turn */
     struct mk_discovery_watch records;
     uint64_t lists_seen; /* of the issuer book's changes: the groups were judged by them */
     void (*log)(void *arg, const struct mk_log_line *line);

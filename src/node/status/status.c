@@ -27,6 +27,7 @@
 #include "state/slices.h"
 
 #include <internal/tolerance.h>
+#include <internal/status_reporter.h>
 #include <mosaik/version.h>
 #include <mosaik/pins.h>
 
@@ -472,6 +473,11 @@ static json_t *status_replica_of(const struct mk_mirror *m)
     return o;
 }
 
+void mk_node_set_status_reporter(struct mk_node *n, struct mk_status_reporter *r)
+{
+    n->reporter = r;
+}
+
 /* Only an author's organism describes its layouts. The stock program runs one that is a module. */
 static bool status_runs_own_program(struct mk_node *n)
 {
@@ -517,6 +523,8 @@ static json_t *status_of_node(struct mk_node *n)
         json_object_set_new(o, "lists_origins", json_true());
     mk_code_put_status(o, n);
     json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
+    if (n->reporter != NULL)
+        n->reporter->report(n->reporter, o);
     return o;
 }
 
