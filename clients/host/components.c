@@ -511,13 +511,17 @@ static int components_add_organism(struct adding *a, struct mk_component_options
                       "[content], or [[surface]] tables without a content",
                       (int)a->c->file.n, a->c->file.p);
     } else {
+        struct coa_chooser chooser = coa_chooser_of_organism(f);
+
+        /* A society's hosts lift the time limits. */
+        if (io_has(a->io, mk_files_beside(a->arena, a->config, MK_STR("membership.json"))))
+            chooser.timed = NULL;
         coa_organism_start(&s, f);
         founding = (struct mk_founding){.default_operator = f->notes.operator};
         o->label = f->config.name;
         o->content_hash = ids.content_hash;
         o->acl = &f->config.acl;
-        rv = components_check_choices(a, (const struct coa_chooser[]){coa_chooser_of_organism(f)},
-                                      &roster, o->label, fault);
+        rv = components_check_choices(a, &chooser, &roster, o->label, fault);
         if (rv == 0)
             rv = components_know_others(a, f, fault);
         if (rv == 0)

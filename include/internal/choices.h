@@ -18,6 +18,8 @@ struct coa_chooser {
     bool is_issuer;                             /* its writers get tickets, and it has no readers */
     struct coa_warnings warnings;               /* of its file */
     const struct coa_module_config *randomness; /* NULL: it is another component */
+    /** An organism whose content's time limits will be in force; otherwise NULL. */
+    const struct coa_organism_file *timed;
 };
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f);
 /** f must ship it. */
@@ -42,8 +44,8 @@ bool coa_choices_are_local(const struct coa_chooser *c, const char *listen);
 [[nodiscard]] int coa_choices_check_readers(const struct coa_chooser *c, struct mk_fault *reterr);
 /** The same for TDX pins that admit other programs, and for the examples' sources of Randomness. */
 [[nodiscard]] int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *reterr);
-/** All four, before a committee is founded; a local one needs only its trust. reterr begins with
- * `name`. */
+/** All four, and the time limits of `timed`, before a committee is founded; a local one needs only
+ * its trust. reterr begins with `name`. */
 [[nodiscard]] int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name,
                                         const char *listen, struct mk_fault *reterr);
 

@@ -1,6 +1,8 @@
 /* choices.c - see internal/choices.h. */
 #include <internal/choices.h>
 
+#include "coalition/toml.h"
+
 #include <coalition/modules.h>
 #include <coalition/service.h>
 #include <internal/access.h>
@@ -16,7 +18,7 @@ struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f)
     /* Only an author's organism is known by its layouts alone. */
     return (struct coa_chooser){&f->notes, &f->config.acl,
                                 f->service == NULL || f->service->can_refuse_hosts,
-                                .warnings = f->warnings};
+                                .warnings = f->warnings, .timed = f};
 }
 
 struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f,
@@ -234,6 +236,35 @@ int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *rete
     return 0;
 }
 
+/* --- time limits ------------------------------------------------------------------------------ */
+
+/* These defaults enter the ids of stored committees, so they cannot change. */
+static int choices_check_limits(const struct coa_organism_file *f, struct mk_fault *reterr)
+{
+    static const struct {
+        const char *type, *key, *effect, *longest;
+    } limits[] = {
+        {"board", "review", "accept a result that nobody has reviewed after one day", "36500d"},
+        {"board", "keep", "delete ended tasks and their results after 7 days", "36500d"},
+        {"workspace", "keep", "delete attachments after 7 days", "365d"},
+    };
+    MK_AUTO_ARENA(arena);
+    MK_AUTO_BUF(missing);
+    struct coa_tree root;
+
+    if (f == NULL || f->content_type.n == 0)
+        return 0;
+    MK_TRY(coa_toml_parse(&root, "the file", f->text, &arena, reterr));
+    for (size_t i = 0; i < MK_COUNT(limits); i++) {
+        if (mk_str_is(f->content_type, limits[i].type) &&
+            coa_tree_at(&root, mk_arena_printf(&arena, "content.%s", limits[i].key)) == NULL)
+            mk_buf_printf(&missing, "%sit would %s; state `%s` in [content], such as \"%s\"",
+                          missing.n > 0 ? ". And " : "", limits[i].effect, limits[i].key,
+                          limits[i].longest);
+    }
+    return missing.n == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "%s", mk_buf_text(&missing));
+}
+
 int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const char *listen,
                           struct mk_fault *reterr)
 {
@@ -244,7 +275,7 @@ int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const
     if ((c->is_issuer || coa_choices_check_trust(&c->notes->choices, &t, &why) == 0) &&
         (coa_choices_are_local(c, listen) ||
          (coa_choices_check_writers(c, &why) == 0 && coa_choices_check_readers(c, &why) == 0 &&
-          coa_choices_check_content(c, &why) == 0)))
+          coa_choices_check_content(c, &why) == 0 && choices_check_limits(c->timed, &why) == 0)))
         return 0;
     return mk_fault_from(reterr, MK_EINVALID, &why, "%.*s: %s (docs/reference/files.md#choices)",
                          (int)name.n, name.p, why.text);

@@ -142,6 +142,22 @@ def for_hosts(folder):
     assert status == 2 and Path(folder, 'our.key').read_text().split()[-1] not in lines[0]
 
 
+def time_limits(folder):
+    """on real hosts, a board or workspace must state when it accepts and deletes"""
+    real, local = (write(folder, f'{name}.host', run('host', 'init', at, '--name', name, '--dir', name, cwd=folder)[1])
+                   for name, at in (('real', 'real.example'), ('local', '127.0.0.1')))
+    for service, keys in ('board', ['review', 'keep']), ('workspace', ['keep']):
+        text = run('services', service, '--example')[1]
+        words = 'organism', 'n', 'draft.toml', '--operator', PEER, '--hosts'
+        for key in keys:
+            write(folder, 'draft.toml', text)
+            refused(2, f'state `{key}`', 'compose', *words, real, cwd=folder)
+            assert key not in composed(folder, *words, local)['content']
+            text += f'{key} = "7d"\n'
+        write(folder, 'draft.toml', text)
+        assert composed(folder, *words, real)['content']['keep'] == '7d'
+
+
 def old_words(folder):
     """the tables [[confluence]] and [[citizen]] are mapped to ours"""
     for word in ('confluence', 'citizens'):
@@ -149,4 +165,4 @@ def old_words(folder):
 
 
 if __name__ == '__main__':
-    main(of_lattices, of_organisms, operators, handshakes, for_hosts, old_words)
+    main(of_lattices, of_organisms, operators, handshakes, for_hosts, time_limits, old_words)

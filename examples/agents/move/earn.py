@@ -34,7 +34,8 @@ from tap import Missing, until  # noqa: E402
 RENTS = {'cheap': 100_000, 'dear': 120_000}  # micro-dollars for a grant, by provider
 DEPOSIT = 1_000_000  # the buyer's
 FIRST_TASKS = 8
-BOARD = 'schema_version = 1\nkind = "organism"\nname = "example.board"\npublic = "write"\ncommittee = ["{}"]\n[content]\ntype = "board"\n'
+BOARD = ('schema_version = 1\nkind = "organism"\nname = "example.board"\npublic = "write"\ncommittee = ["{}"]\n'
+         '[content]\ntype = "board"\nreview = "1d"\nkeep = "7d"\n')
 LIFE = f'''
 [life]
 window   = "1s"
