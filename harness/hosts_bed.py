@@ -78,7 +78,7 @@ class Hosts:
     def place(self, host: str) -> tuple[object, ...]:
         return '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}', '--http', self.port[host] + 1
 
-    def found(self, hosts: list[str], *options: str, first: Sequence[str] = ()) -> None:
+    def found(self, hosts: list[str], *options: str, first: Sequence[str] = (), is_listed: bool = True) -> None:
         """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first.
 
         Anybody may read the map, unless an option is --readers."""
@@ -93,6 +93,8 @@ class Hosts:
         self.program.update(zip(sorted(hosts, key=self.peer.__getitem__), first))
         public = () if '--readers' in options else ('--public',)
         must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', *options, *public, '--hosts', *contacts, '-o', FILE)
+        if not is_listed:
+            fix_writers(FILE)
         for host in hosts:
             must('host', 'configure', FILE, '--found', *self.place(host))
             self.start(host)

@@ -4,13 +4,14 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import sys
 import tempfile
 from pathlib import Path
 
 from clocks import clock_variables
-from frame import run, write
+from frame import ROOT, run, write
 from live_bed import Up, ask, checked, nodes
 from tap import Missing, on_term, until
 
@@ -58,6 +59,13 @@ def put_on_raft(*paths):
 def example(folder, service):
     """Writes the service's example as SERVICE.toml, on Raft, and returns its path."""
     return write(folder, service + '.toml', on_raft(checked('services', service, '--example')))
+
+
+def team_example(folder):
+    """Copies examples/team below the folder, on Raft, and returns the path of its coalition file."""
+    copy = shutil.copytree(Path(ROOT, 'examples/team'), Path(folder, 'team-example'))
+    put_on_raft(*copy.glob('*.toml'))
+    return str(copy / 'coalition.toml')
 
 
 def stored_bytes(folder):

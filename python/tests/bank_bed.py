@@ -86,9 +86,9 @@ class OnBank(unittest.TestCase):
             Path(f'{name}.py').write_text(BANK % (name == cls.edited))
             Path(f'{name}.py').chmod(0o755)
             hosts.program[name] = os.path.abspath(f'{name}.py')
-        must('compose', 'organism', 'bank', 'bank.py', '--key', 'operator.key', '--listed', '--hosts', *contacts, '-o', 'bank.toml')
+        must('compose', 'organism', 'bank', 'bank.py', '--key', 'operator.key', '--public', '--hosts', *contacts, '-o', 'bank.toml')
         if not cls.has_majority_trust:
-            Path('bank.toml').write_text(re.sub(r'(?m)^trust\b.*', '', Path('bank.toml').read_text()))
+            Path('bank.toml').write_text(re.sub(r'(?m)^trust\b.*', 'trust = "all"', Path('bank.toml').read_text()))
         for host in cls.names:
             subprocess.run([hosts.program[host], 'host', 'configure', 'bank.toml', '--found', *map(str, hosts.place(host))],
                            check=True, stdout=subprocess.DEVNULL)

@@ -116,7 +116,7 @@ def take(items, timeout=PATIENCE):
 
 class Retries:
     """They hold with and without signed commands."""
-    trust = ''
+    trust = 'trust = "all"\n'
 
     @classmethod
     def setUpClass(cls):

@@ -154,7 +154,7 @@ class Module(Seeded):
         first = re.sub(r'.*(Since|AddedIn)\(1\).*\n', '', source).replace('revision=1', 'revision=0')
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, 'first.py').write_text(first, encoding='utf-8')
-            Path(folder, 'assets.toml').write_text('schema_version = 1\nkind = "organism"\nname = "assets"\nacl = []\n'
+            Path(folder, 'assets.toml').write_text('schema_version = 1\nkind = "organism"\nname = "assets"\nacl = []\ntrust = "all"\n'
                                                    '[content]\ntype = "assets"\n', encoding='utf-8')
             file = file_for(build(Path(folder, 'first.py'), '-o', Path(folder, 'first.wasm')), Path(folder, 'assets.toml'))
             with Up(folder, file, name='run') as up:

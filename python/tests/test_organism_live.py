@@ -42,7 +42,7 @@ class Project(unittest.TestCase):
         self.enterContext(contextlib.chdir(self.dir))
         for name, text in LISTINGS.items():
             self.script(name, text)
-            Path(f'{name}.toml').write_text(POLL_TOML.replace('poll', name))
+            Path(f'{name}.toml').write_text('trust = "all"\n' + POLL_TOML.replace('poll', name))
 
     def script(self, name, text):
         Path(f'{name}.py').write_text(f'#!{sys.executable}\n{text}')

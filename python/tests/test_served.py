@@ -38,7 +38,7 @@ def write(name, text):
 
 class OnCommittee(unittest.TestCase):
     """The cases of a subclass share one committee."""
-    heading = HEADING
+    heading = HEADING + 'trust = "all"\n'
 
     @classmethod
     def start(cls):

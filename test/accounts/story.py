@@ -29,7 +29,7 @@ from tap import PATIENCE, Missing, free_port, free_ports, note, play, until
 HERE = Path(__file__).resolve().parent
 PLATFORM, IS_MODULE = sys.argv[3], 'module' in sys.argv[4:]
 IN_PAGE = PLATFORM != 'node'
-ACLS = {'private': ('--admit-map', 'account_keys', '--readers'), 'public': ('--admit', 'all', '--set', 'is_open = true')}
+ACLS = {'private': ('--admit-map', 'account_keys'), 'public': ('--admit', 'all', '--set', 'is_open = true')}
 OPERATOR = '--key', 'operator.key', '--timeout', PATIENCE
 
 
@@ -135,7 +135,7 @@ class Story(contextlib.ExitStack):
         contacts = [ask('host', 'init', f'127.0.0.1:{port}', '--name', host, '--dir', host)['contact'] for host, port in h.port.items()]
         said = must('compose', 'organism', 'club', rules[1], '--key', 'operator.key', *ACLS[site],
                     '--hosts', *contacts, '-o', f'{site}.toml')
-        assert ('Only its hosts and writers may read' in said) == (site == 'private'), said
+        assert ('Who may read it: anybody' in said) == (site == 'public'), said
         assert 'trust = "majority"' in Path(f'{site}.toml').read_text(encoding='utf-8')
         for host in h.port:
             must('host', 'configure', f'{site}.toml', '--found', *(w for d in self.devices for w in ('--origin', d.origin)), *rules, *h.place(host))
@@ -177,7 +177,7 @@ def started(s: Story) -> None:
         use_python()
         build('club.py', '-o', 'club.wasm')
     must('key', 'new', 'operator.key')
-    for words in ('organism', 'club', 'club.py', '--admit', 'all'), ('coalition', 'all', '--module', 'atlas'):
+    for words in ('organism', 'club', 'club.py', '--admit', 'all'), ('coalition', 'all', 'club.toml'):
         assert (done := run('compose', *words, '--key', 'operator.key', '--readers')).status == 2 and '--readers' in done.err, done
     s.launch(*command)
     s.found('private')

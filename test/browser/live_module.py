@@ -170,7 +170,7 @@ def rotated(p: Project) -> None:
     h.kill(*h.nodes)
     os.mkdir('closed')
     os.chdir('closed')
-    p.found(acl=())
+    p.found(acl=('--public',))
     me = p.node().connect(handshake=site)
     other = p.node().connect(handshake=site, key=Path('operator.key').read_text(encoding='utf-8'))
     assert me('call', 'vote', {'option': 'early'})['code'] == 'not_admitted'

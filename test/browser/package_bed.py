@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from check_page import browser
-from hosts_bed import Hosts, ask, must, temporary_hosts
+from hosts_bed import Hosts, ask, fix_writers, must, temporary_hosts
 from stock import Script, node_modules
 from tap import PATIENCE, Missing, free_port, free_ports, note, play, until
 
@@ -88,6 +88,7 @@ class Project(contextlib.ExitStack):
         contacts = [ask('host', 'init', f'127.0.0.1:{port}', '--name', host, '--dir', host)['contact'] for host, port in h.port.items()]
         must('key', 'new', 'operator.key')
         must('compose', 'organism', 'poll', RULES[1], '--key', 'operator.key', *acl, '--hosts', *contacts, '-o', 'poll.toml')
+        fix_writers('poll.toml')
         for host in h.port:
             must('host', 'configure', 'poll.toml', '--found', '--origin', self.origin, *RULES, *h.place(host))
         h.start(*h.port)

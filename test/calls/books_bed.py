@@ -3,7 +3,7 @@ import re
 from pathlib import Path
 
 from four_hosts_bed import OPERATOR, OWNERS, WAIT, FourHosts
-from hosts_bed import ask, must
+from hosts_bed import ask, fix_writers, must
 from program import run
 from service_bed import need_python_library
 from tap import until
@@ -23,11 +23,12 @@ def journal_of(host: str) -> Path:
 
 def found(h: FourHosts, *, tolerates_liars: bool = True, keepers: tuple[str, ...] = KEEPERS) -> None:
     need_python_library()
-    owners, quorum = (OWNERS, ['--quorum', 'two-thirds']) if tolerates_liars else (OWNERS[:3], [])
+    owners = OWNERS if tolerates_liars else OWNERS[:3]
     auditor = ask('key', 'new', 'auditor.key')['peer']
-    must('compose', 'organism', 'books', RULES[1], *OPERATOR, '--admit', h.operator, *quorum, '--hosts', *h.contacts[:len(owners)], '-o', 'books.toml')
+    must('compose', 'organism', 'books', RULES[1], *OPERATOR, '--admit', h.operator, '--public', '--hosts', *h.contacts[:len(owners)], '-o', 'books.toml')
+    fix_writers('books.toml')
     if not tolerates_liars:
-        Path('books.toml').write_text(re.sub(r'(?m)^trust.*\n', '', Path('books.toml').read_text(encoding='utf-8')), encoding='utf-8')
+        Path('books.toml').write_text(re.sub(r'(?m)^trust.*', 'trust = "all"', Path('books.toml').read_text(encoding='utf-8')), encoding='utf-8')
     for host in owners:
         must('host', 'configure', 'books.toml', '--found', *RULES, *h.place(host), *['--no-journal'] * (host not in keepers))
         if host in keepers:

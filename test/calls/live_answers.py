@@ -51,13 +51,13 @@ def liar_of(h: FourHosts) -> str:
 
 
 def found(h: FourHosts, *, tolerates_liars: bool) -> None:
-    """The default trust gets three hosts, and no edited program."""
-    owners, quorum = (OWNERS, ['--quorum', 'two-thirds']) if tolerates_liars else (OWNERS[:3], [])
+    """With trust = "all" there are three hosts, and no edited program."""
+    owners = OWNERS if tolerates_liars else OWNERS[:3]
     Path('bank.py').write_text(SOURCE, encoding='utf-8')
     Path('edited.py').write_text(SOURCE.replace('FORGED = 0', f'FORGED = {LIE}'), encoding='utf-8')
-    must('compose', 'organism', 'bank', 'bank.py', *OPERATOR, '--listed', *quorum, '--hosts', *h.contacts[:len(owners)], '-o', 'bank.toml')
+    must('compose', 'organism', 'bank', 'bank.py', *OPERATOR, '--public', '--hosts', *h.contacts[:len(owners)], '-o', 'bank.toml')
     if not tolerates_liars:
-        Path('bank.toml').write_text(re.sub(r'(?m)^trust.*\n', '', Path('bank.toml').read_text(encoding='utf-8')), encoding='utf-8')
+        Path('bank.toml').write_text(re.sub(r'(?m)^trust.*', 'trust = "all"', Path('bank.toml').read_text(encoding='utf-8')), encoding='utf-8')
     for host in owners:
         program = 'edited.py' if tolerates_liars and host == liar_of(h) else 'bank.py'
         must('host', 'configure', 'bank.toml', '--found', '--program', program, *h.place(host))
@@ -259,7 +259,7 @@ def renamed_calls(h: FourHosts) -> None:
 
 
 def default_trust(h: FourHosts) -> None:
-    """under the default trust one member answers without a warning, and --certified and --proof ask a majority"""
+    """with trust = "all" one member answers without a warning, and --certified and --proof ask a majority"""
     earlier = os.path.abspath('answer.proof')
     with four_hosts() as other:
         found(other, tolerates_liars=False)

@@ -71,7 +71,8 @@ def without_defaults(text):
 def start():
     """the organism runs, and has a handshake"""
     shutil.copy(Path(ROOT, 'test/calls/cards.py'), '.')
-    Path('cards.toml').write_text('schema_version = 1\nkind = "organism"\nname = "cards"\nacl = []\n[content]\ntype = "cards"\n', encoding='utf-8')
+    Path('cards.toml').write_text('schema_version = 1\nkind = "organism"\nname = "cards"\nacl = []\ntrust = "all"\n[content]\ntype = "cards"\n',
+                                  encoding='utf-8')
     file, own = 'cards.toml', OWN
     if MODE == 'module':
         use_python()

@@ -61,7 +61,7 @@ def column(*words: str) -> list[str]:
 def start() -> None:
     """the organism runs with an amount in its file, and takes texts and a default"""
     shutil.copy(Path(ROOT, 'test/calls/invoices.py'), '.')
-    Path('invoices.toml').write_text('schema_version = 1\nkind = "organism"\nname = "invoices"\nacl = []\n'
+    Path('invoices.toml').write_text('schema_version = 1\nkind = "organism"\nname = "invoices"\nacl = []\ntrust = "all"\n'
                                      '[content]\ntype = "invoices"\nfee = "0.5"\n', encoding='utf-8')
     file, own = 'invoices.toml', OWN
     if MODE == 'module':

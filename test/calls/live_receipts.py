@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from four_hosts_bed import OPERATOR, OWNERS, WAIT, FourHosts, four_hosts
-from hosts_bed import ask, must
+from hosts_bed import ask, fix_writers, must
 from program import PROGRAM, ROOT, Ran, run
 from service_bed import need_python_library
 from tap import PATIENCE, play, until
@@ -62,10 +62,11 @@ def signal_hosts(h: FourHosts, number: int) -> None:
 
 
 def found(h: FourHosts, *, tolerates_liars: bool) -> None:
-    owners, quorum = (OWNERS, ['--quorum', 'two-thirds']) if tolerates_liars else (OWNERS[:3], [])
-    must('compose', 'organism', 'till', RULES[1], *OPERATOR, '--admit', h.operator, *quorum, '--hosts', *h.contacts[:len(owners)], '-o', 'till.toml')
+    owners = OWNERS if tolerates_liars else OWNERS[:3]
+    must('compose', 'organism', 'till', RULES[1], *OPERATOR, '--admit', h.operator, '--public', '--hosts', *h.contacts[:len(owners)], '-o', 'till.toml')
+    fix_writers('till.toml')
     if not tolerates_liars:
-        Path('till.toml').write_text(re.sub(r'(?m)^trust.*\n', '', Path('till.toml').read_text(encoding='utf-8')), encoding='utf-8')
+        Path('till.toml').write_text(re.sub(r'(?m)^trust.*', 'trust = "all"', Path('till.toml').read_text(encoding='utf-8')), encoding='utf-8')
     for host in owners:
         must('host', 'configure', 'till.toml', '--found', *RULES, *h.place(host))
     h.start(*owners)

@@ -149,7 +149,7 @@ def start():
     install_javascript()
     Path('slow.py').write_text(RULES, encoding='utf-8')
     Path('c.toml').write_text('schema_version = 1\ninstance_name = "c"\n[ticket_issuer]\nname = "t"\nacl = []\n', encoding='utf-8')
-    Path('slow.toml').write_text('schema_version = 1\nkind = "organism"\nname = "slow"\n'
+    Path('slow.toml').write_text('schema_version = 1\nkind = "organism"\nname = "slow"\ntrust = "all"\n'
                                  f'acl = [{{ require = "issuer", root = "{ask("freeze", "c.toml")["tickets_root"]}" }}]\n'
                                  '[content]\ntype = "slow"\n', encoding='utf-8')
     up = running.enter_context(Up('.', 'c.toml', ('--with', 'slow.toml', *OWN), name='run'))

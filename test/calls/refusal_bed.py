@@ -16,7 +16,7 @@ from program import Up
 from tap import PATIENCE, note
 
 SEED = int(os.environ.get('SEED', 1))
-TRUSTS = {'default': '', 'majority': 'trust = "majority"\n'}  # each names a handshake folder
+TRUSTS = {'all': 'trust = "all"\n', 'majority': 'trust = "majority"\n'}  # each names a handshake folder
 CALLS = 'refuse', 'doubt'
 PLAIN = 'the shop is closed today'
 RULES = """from coalition.organism import Map, Organism, Refusal, command, query, u64

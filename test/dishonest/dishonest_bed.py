@@ -15,7 +15,7 @@ NUMBERS = itertools.count()
 def found(h: Hosts, n: int, liars: int) -> None:
     """Each new key needs an admission, since the ACL names it."""
     admitted = [f'--admit={ask("key", "new", f"writer{i}.key")["peer"]}' for i in range(2)]
-    h.found([f'host{i}' for i in range(n)], '--quorum', 'two-thirds', *admitted, first=[DISHONEST] * liars)
+    h.found([f'host{i}' for i in range(n)], *admitted, first=[DISHONEST] * liars, is_listed=False)
 
 
 def honest(h: Hosts) -> list[str]:

@@ -80,7 +80,8 @@ def committee(folder):
     arm.write_text(f'#!/bin/sh\nexec {shlex.join(emulated(unpacked("linux-arm64", folder)))} "$@"\n')
     arm.chmod(0o755)
     program.use_program(str(static))
-    with program.Up(folder, ROOT / 'examples/map.toml') as up:
+    file = frame.write(folder, 'map.toml', 'trust = "all"\n' + (ROOT / 'examples/map.toml').read_text())  # only Raft transfers the lead
+    with program.Up(folder, file) as up:
         program.use_program(frame.PROGRAM)
         up.program = str(static)
         for member, build in ('demo-1', arm), ('demo-2', frame.PROGRAM):

@@ -8,8 +8,8 @@ import tempfile
 from pathlib import Path
 
 from door_bed import MANDATE, Door
-from live_bed import ROOT, ask
-from service_bed import Running
+from live_bed import ask
+from service_bed import Running, example
 from tap import play
 
 
@@ -39,6 +39,6 @@ def forged_context(up):
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
-    with Running(scratch, f'{ROOT}/organisms/board/example.toml') as running:
+    with Running(scratch, example(scratch, 'board')) as running:
         failed = play([forged_claims, forged_context], running)
 sys.exit(1 if failed else 0)

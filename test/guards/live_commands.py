@@ -9,15 +9,14 @@ from pathlib import Path
 
 import program
 from frame import PATIENCE, PROGRAM, Missing, facts, main
-from live_bed import ROOT
-from service_bed import Running
+from service_bed import Running, example
 
 NOBODY = 65534
 
 
 def forged_key(folder):
     """`signer create` takes only a key that the whole committee signed"""
-    with Running(folder, f'{ROOT}/organisms/signer/example.toml') as up:
+    with Running(folder, example(folder, 'signer')) as up:
         file = up.organism('signer.example')
         create = 'signer', 'create', file, '--timeout', PATIENCE
         before = Path(file).read_text()

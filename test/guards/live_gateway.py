@@ -10,8 +10,8 @@ import tempfile
 from pathlib import Path
 
 from door_bed import Door
-from live_bed import ROOT, ask, run
-from service_bed import Running
+from live_bed import ask, run
+from service_bed import Running, team_example
 from tap import play, until
 
 
@@ -82,5 +82,5 @@ def wrong_files(up):
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
-    with Running(scratch, f'{ROOT}/examples/team/coalition.toml') as running:
+    with Running(scratch, team_example(scratch)) as running:
         sys.exit(1 if play([forged_mail, altered_answer, similar_folder, wrong_files], running) else 0)

@@ -9,6 +9,9 @@ from frame import ROOT, facts, main, refused, run, write
 
 PEER = '13aad82f1b006d9fa6cce864a1ebd63f2b82a001a8e36c6f0763f0b107ae5824'
 ADDRESS = '0x' + '0' * 39 + '1'
+READERS = {'require': 'readers'}
+MAP = 'schema_version = 1\nkind = "organism"\nname = "x"\nsurface = [{ kind = "map", name = "m", layout = "peer>str" }]\n'
+LISTED = {'require': 'listed', 'peers': [PEER]}
 
 
 def lattices(folder, *names):
@@ -106,7 +109,7 @@ def for_hosts(folder):
     for n, trust in (1, None), (2, None), (3, 'majority'):
         made = composed(folder, *organism, '--hosts', *hosts[:n], '--admit', PEER)
         assert (made['name'], made['operator'], len(made['committee']), made.get('trust')) == ('notes', ours, n, trust)
-        assert made['acl'] == [{'require': 'peers', 'peers': [ours, PEER]}] and made['committee'][0].startswith('a=')
+        assert made['acl'] == [{'require': 'listed', 'peers': [ours, PEER]}, READERS] and made['committee'][0].startswith('a=')
     assert composed(folder, *organism, '--hosts', *hosts, '--admit', 'all')['acl'] == []
     plain, raised = (composed(folder, *organism, '--hosts', *hosts, *more) for more in ((), ('--quorum', 'two-thirds')))
     assert 'quorum' not in plain and raised == {**plain, 'quorum': 'two-thirds'}, raised
@@ -120,7 +123,7 @@ def for_hosts(folder):
     said = [run('compose', *organism[:3], '--operator', peer, '--admit', 'all', '--hosts', *hosts[:2], '-o', f'{peer}.toml', cwd=folder)[1]
             for peer in (ours, PEER)]
     assert 'stops while either host is down' in said[0] and said[0].splitlines()[1] != said[1].splitlines()[1], said
-    own = write(folder, 'own.toml', 'acl = [{ require = "readers" }]\n' + Path(folder, 'map.toml').read_text())
+    own = write(folder, 'own.toml', 'acl = [{ require = "readers" }]\npublic = "write"\n' + Path(folder, 'map.toml').read_text())
     assert composed(folder, 'organism', 'n', own, '--key', 'our.key', '--hosts', *hosts)['acl'] == [{'require': 'readers'}]
     made = composed(folder, 'coalition', 'c', '--module', 'almanac', '--module', 'chronicle', '--set', 'almanac.cadence_ms = 500',
                     '--key', 'our.key', '--hosts', *hosts)
@@ -158,6 +161,79 @@ def time_limits(folder):
         assert composed(folder, *words, real)['content']['keep'] == '7d'
 
 
+def hosts_at(n, place='{}.example:7700'):
+    return '--operator', PEER, '--hosts', *(f'{i:02}{"05" * 31}@{place.format(i)}' for i in range(1, n + 1))
+
+
+def map_with(folder, lines=''):
+    return 'organism', 'notes', write(folder, 'base.toml', lines + MAP)
+
+
+def quorums(folder):
+    """two thirds sign from four hosts on, unless --quorum or the author's file says otherwise"""
+    def trust(table):
+        return table.get('trust'), table.get('quorum')
+
+    for n, option, expected in ((2, (), (None, None)), (3, (), ('majority', None)), *((n, (), ('majority', 'two-thirds')) for n in (4, 5, 7)),
+                                (2, ('--quorum', 'majority'), (None, None)), (3, ('--quorum', 'majority'), ('majority', 'majority')),
+                                (5, ('--quorum', 'majority'), ('majority', 'majority'))):
+        assert trust(composed(folder, *map_with(folder), *option, *hosts_at(n))) == expected, (n, option)
+        assert trust(composed(folder, 'coalition', 'c', '-m', 'atlas', *option, *hosts_at(n))['atlas']) == expected, (n, option)
+    for lines, stated in ('trust = "all"\n', ('all', None)), ('trust = "majority"\nquorum = "majority"\n', ('majority', 'majority')):
+        assert trust(composed(folder, *map_with(folder, lines), *hosts_at(5))) == stated
+        assert trust(composed(folder, *map_with(folder, lines), '--quorum', 'two-thirds', *hosts_at(5))) == ('majority', 'two-thirds')
+
+
+def access(folder):
+    """an organism is closed unless an option or its author's file opens it, the option decides, and the report says so"""
+    read, written = 'public = "read"\n', 'public = "write"\n'
+    for n, (lines, options, acl, public) in enumerate((
+            ('', (), [LISTED, READERS], None),
+            ('', ('--public',), [LISTED], 'read'),
+            ('', ('--admit', 'all'), [], 'write'),
+            (read, (), [LISTED], 'read'),
+            (read, ('--readers',), [LISTED, READERS], None),
+            (written, (), [], 'write'),
+            (written, ('--listed',), [LISTED], 'read'),
+            (written, ('--admit', PEER), [LISTED], 'read'),
+            (written, ('--readers',), [LISTED, READERS], None))):
+        status, said, errors = run('compose', *map_with(folder, lines), *options, *hosts_at(3), '-o', f'{n}.toml', cwd=folder)
+        assert status == 0, (lines, options, errors)
+        made = tomllib.loads(Path(folder, f'{n}.toml').read_text())
+        assert (made['acl'], made.get('public')) == (acl, public), (lines, options, made)
+        assert f'Who may read it: {"anybody" if public else "only the listed keys, and the hosts"}.' in said, said
+        assert f'Who may write to it: {"only the listed keys" if acl else "anybody"}.' in said, said
+    assert composed(folder, *map_with(folder), *hosts_at(3, '127.0.0.1:{}'))['acl'] == [LISTED, READERS]
+    assert composed(folder, *map_with(folder), '--admit-map', 'm', *hosts_at(3))['acl'] == [LISTED, {'require': 'map', 'name': 'm'}, READERS]
+    assert not {'acl', 'public'} & composed(folder, *map_with(folder)).keys()
+    for options in ('--public', '--readers'), ('--admit', 'all', '--readers'), ('--admit', 'all', '--listed'):
+        status, out, errors = run('compose', *map_with(folder), *options, *hosts_at(3), cwd=folder)
+        assert (status, out) == (2, '') and 'exclude each other' in errors[0], errors
+
+
+def own_acl(folder):
+    """an author's own `acl` stays, but is refused for hosts that others reach if it leaves access to an omission"""
+    listed = f'acl = [{{ require = "listed", peers = ["{PEER}"] }}]\n'
+    for lines, part in (('acl = [{ require = "readers" }]\n', 'anybody could read and write'), (listed, 'anybody could read;'),
+                        (listed.replace('listed', 'peers'), 'each host could write')):
+        refused(2, part, 'compose', *map_with(folder, lines), *hosts_at(3), cwd=folder)
+        assert composed(folder, *map_with(folder, lines), *hosts_at(3, '127.0.0.1:{}'))['acl'] == tomllib.loads(lines)['acl']
+    made = composed(folder, *map_with(folder, listed), '--public', *hosts_at(3))
+    assert (made['acl'], made['public']) == ([LISTED], 'read'), made
+    refused(2, '`acl` of its own', 'compose', *map_with(folder, listed), '--readers', *hosts_at(3), cwd=folder)
+
+
+def modules(folder):
+    """anybody may read a module, unless --readers closes it"""
+    peers = {'require': 'peers', 'peers': [PEER]}
+    for options, expected in ((), ([peers], 'read')), (('--readers',), ([peers, READERS], None)), (('--admit', 'all'), ([], 'write')):
+        made = composed(folder, 'coalition', 'c', '-m', 'atlas', '-m', 'chronicle', *options, *hosts_at(3))
+        assert [(made[name]['acl'], made[name].get('public')) for name in ('atlas', 'chronicle')] == [expected] * 2, made
+    for option in '--readers', '--public':
+        status, _, errors = run('compose', 'coalition', 'c', 'base.toml', option, '--operator', PEER, cwd=folder)
+        assert status == 2 and 'give it to `compose organism`' in errors[0], errors
+
+
 def old_words(folder):
     """the tables [[confluence]] and [[citizen]] are mapped to ours"""
     for word in ('confluence', 'citizens'):
@@ -165,4 +241,4 @@ def old_words(folder):
 
 
 if __name__ == '__main__':
-    main(of_lattices, of_organisms, operators, handshakes, for_hosts, time_limits, old_words)
+    main(of_lattices, of_organisms, operators, handshakes, for_hosts, time_limits, quorums, access, own_acl, modules, old_words)

@@ -20,7 +20,7 @@ def module(folder, name='debugged', revision=0):
     use_zig()
     os.makedirs(project := Path(folder, f'{name}{revision}'))
     write(project, 'main.c', f'#define TYPE "{name}"\n#define REVISION {revision}\n' + Path(ROOT, 'test/program/debugged.c').read_text())
-    head = f'schema_version = 1\nkind = "organism"\nname = "{name}"\n[content]\ntype = "{name}"\nenrol = "curated"\n'
+    head = f'schema_version = 1\nkind = "organism"\nname = "{name}"\ntrust = "all"\n[content]\ntype = "{name}"\nenrol = "curated"\n'
     return file_for(build(project, '--memory-mib', 1), write(project, 'native.toml', head))
 
 

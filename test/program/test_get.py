@@ -24,13 +24,13 @@ SHAPES = {
 }
 
 
-def organism(folder: str, name: str, layouts: dict[str, str], trust: str = '') -> str:
+def organism(folder: str, name: str, layouts: dict[str, str], trust: str = 'trust = "all"\n') -> str:
     surfaces = ''.join(f'[[surface]]\nkind = "{kind}"\nname = "{kind}"\nlayout = "{layout}"\n' for kind, layout in layouts.items())
     return write(folder, name, f'schema_version = 1\nkind = "organism"\nname = "shelf"\n{trust}[content]\ntype = "collections"\n{surfaces}')
 
 
 @contextlib.contextmanager
-def shelf(folder: str, trust: str = '') -> Iterator[Up]:
+def shelf(folder: str, trust: str = 'trust = "all"\n') -> Iterator[Up]:
     layouts = {shape: layout for shape, (layout, _, _) in SHAPES.items()}
     with Up(folder, organism(folder, 'shelf.toml', layouts | {'stream': 'str'}, trust)) as up:
         yield up

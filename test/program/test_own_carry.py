@@ -81,7 +81,7 @@ def founding():
     key('operator')
     checked('compose', 'organism', 'pledges', 'pledges/example.toml', '--key', 'operator.key', *OWN,
             '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'pledges.toml')
-    edit('pledges.toml', 'pledges.toml', ('{ require = "peers"', '{ require = "readers" }, { require = "peers"'))
+    edit('pledges.toml', 'pledges.toml', ('"listed"', '"peers"'))  # so a rotation admits a writer
     start_all(OWNERS, 'pledges.toml', *OWN, '--dir')
     checked('handshake', 'pledges.toml', '-o', 'site', *OWN)
     checked(*call('site', 'add', name='ann', amount=60))

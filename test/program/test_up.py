@@ -19,7 +19,7 @@ import frame
 from frame import PATIENCE, Missing, facts, refused, run, until, write
 from program import Up
 
-FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\nacl = []\n'
+FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\ntrust = "all"\nacl = []\n'
 
 
 def start(folder, *options):

@@ -21,7 +21,7 @@ ATLAS = ('atlas-1', 'atlas-2', 'atlas-3')
 
 def coalition_file(folder):
     organisms = ''.join(f'[[organism]]\nrole = "o{i}"\nstable_id = "{i + 1:08x}{0:056}"\n' for i in range(CARDS))
-    return write(folder, 'c.toml', f'schema_version = 1\ninstance_name = "up"\n{organisms}[atlas]\ninstance = "default"\nacl = []\n')
+    return write(folder, 'c.toml', f'schema_version = 1\ninstance_name = "up"\n{organisms}[atlas]\ninstance = "default"\ntrust = "all"\nacl = []\n')
 
 
 def extra(folder, name):

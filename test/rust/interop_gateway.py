@@ -95,7 +95,8 @@ class Site(contextlib.ExitStack):
     def open(self) -> None:
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.relay = self.enter_context(mosaik_bed.Relay())
-        self.up = self.enter_context(Up(self.folder, DESK))
+        (desk := self.folder / DESK.name).write_text('trust = "all"\n' + DESK.read_text())
+        self.up = self.enter_context(Up(self.folder, desk))
         self.peer, self.config = self.enter_context(Peer()), self.folder / 'gateway.toml'
         self.configure(self.peer)
         shown = gateway('show', self.config)

@@ -12,8 +12,8 @@ import tempfile
 import uuid
 
 from door_bed import Door, WebDoor
-from live_bed import ROOT, ask
-from service_bed import Running
+from live_bed import ask
+from service_bed import Running, team_example
 from tap import PATIENCE, play, until
 
 import coalition
@@ -211,7 +211,7 @@ def main(folder):
     for name in 'ann', 'ben':
         ask('agent', 'new', name, '-o', folder / name)
         (folder / name / 'mandate.toml').write_text(f'folders = ["{folder}/out"]\n' + MANDATE)
-    with Running(str(folder), f'{ROOT}/examples/team/coalition.toml') as up, Door(up.file, '--home', folder / 'ben') as worker, \
+    with Running(str(folder), team_example(folder)) as up, Door(up.file, '--home', folder / 'ben') as worker, \
             Sender(up.file, '--home', folder / 'ann', token=str(folder / 'token')) as door:
         door.file = up.file
         return play([errors, endings, lists, files, timestamps, unrecorded, contexts, questions, crowd], door, worker, folder)

@@ -202,7 +202,7 @@ def main() -> Any:
     os.environ.update(PYTHON_ENV)
     shutil.copy(Path(ROOT, 'examples/bank.py'), '.')
     auditor, clerk, bob = (must('key', 'new', f'{name}.key') for name in ('auditor', 'clerk', 'bob'))
-    with organism('bank', 'bank.py', '--admit-map', 'users', '--set', f"auditor = '{auditor}'", '--set', f"clerks = ['{clerk}']"):
+    with organism('bank', 'bank.py', '--public', '--admit-map', 'users', '--set', f"auditor = '{auditor}'", '--set', f"clerks = ['{clerk}']"):
         server = follow_the_page()
         for number, key in enumerate([Path('agent.id').read_text(encoding='utf-8'), bob], 1):
             must('call', 'site', 'enrol', json.dumps({'key': key, 'number': number, 'name': 'A customer'}), '--key', 'clerk.key', '--timeout', PATIENCE)

@@ -14,7 +14,7 @@ from live_bed import ask, run
 from program import Up
 from tap import PATIENCE, Missing, play
 
-FILE = 'schema_version = 1\nkind = "organism"\nname = "shop"\n' + ''.join(
+FILE = 'schema_version = 1\nkind = "organism"\nname = "shop"\ntrust = "all"\n' + ''.join(
     f'[[surface]]\nkind = "{kind}"\nname = "{name}"\nlayout = "{layout}"\n'
     for kind, name, layout in (('ordered', 'paths', 'str>str'), ('ordered', 'owned', 'Key{owner:str,n:u32}>u8'), ('map', 'plain', 'str>str'),
                                ('ordered', 'large', 'str>str')))

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from hosts_bed import on_terminal
+from hosts_bed import fix_writers, on_terminal
 from live_bed import ROOT, checked, run
 from program import Up
 from routes_bed import Gateway, Watch
@@ -45,7 +45,8 @@ def one_command_starts_it() -> None:
     key('operator')
     init('north')
     Path('example.toml').write_text('schema_version = 1\nkind = "organism"\nname = "birds"\n[content]\ntype = "birds"\n', encoding='utf-8')
-    checked('compose', 'organism', 'birds', 'example.toml', '--key', 'operator.key', *OWN, '--hosts', 'north.host', '-o', 'birds.toml')
+    checked('compose', 'organism', 'birds', 'example.toml', '--key', 'operator.key', *OWN, '--public', '--hosts', 'north.host', '-o', 'birds.toml')
+    fix_writers('birds.toml')
     start('birds.toml', *OWN, '--dir', 'north')
     checked('handshake', 'birds.toml', '-o', 'site', *OWN)
     assert run('gateway', 'site', '--expect', '0' * 64, '--listen', '127.0.0.1:0').status == 1 and not Path('coalition-gateway').exists()

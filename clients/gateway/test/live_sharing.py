@@ -15,8 +15,8 @@ import tempfile
 import uuid
 
 from door_bed import LONG, Door
-from live_bed import ROOT, ask, run
-from service_bed import Running
+from live_bed import ask, run
+from service_bed import Running, team_example
 from tap import PATIENCE, play, until
 
 import mosaik
@@ -27,7 +27,7 @@ from coalition.layout import type_of
 class Team:
     def __init__(self, folder):
         self.folder, self.numbers = pathlib.Path(folder), itertools.count()
-        self.up = Running(folder, f'{ROOT}/examples/team/coalition.toml')
+        self.up = Running(folder, team_example(folder))
 
     def member(self, name):
         """A new HOME with the default mandate. Its folder's name is its name in the team."""

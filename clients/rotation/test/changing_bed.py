@@ -8,18 +8,24 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import agree, init, start_all
 from tap import until
 
 OPERATOR = '--key', 'operator.key'
+MAJORITY = '--quorum', 'majority'  # so three of five owners decide
 SURFACES = '{ kind = "ordered", name = "ships", layout = "u16>str" }, { kind = "stream", name = "log", layout = "str" }'
 
 
 def compose(name: str, hosts: tuple[str, ...], *options: str) -> str:
+    """Anybody may read it. Without --listed, only a rotation changes its writers."""
     Path('plain.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\nsurface = [{SURFACES}]\n', encoding='utf-8')
-    checked('compose', 'organism', name, 'plain.toml', *OPERATOR, *options, '--hosts', *(f'{h}.host' for h in hosts), '-o', f'{name}.toml')
+    checked('compose', 'organism', name, 'plain.toml', *OPERATOR, *MAJORITY, '--public', *options,
+            '--hosts', *(f'{h}.host' for h in hosts), '-o', f'{name}.toml')
+    if '--listed' not in options:
+        fix_writers(f'{name}.toml')
     return f'{name}.toml'
 
 
@@ -29,7 +35,8 @@ def prepare(hosts: tuple[str, ...]) -> None:
 
 
 def found(hosts: tuple[str, ...], members: list[str], *options: str) -> None:
-    checked('compose', 'coalition', 'harbour', *members, '--module', 'atlas', *OPERATOR, '--hosts', *(f'{h}.host' for h in hosts), '-o', 'harbour.json')
+    checked('compose', 'coalition', 'harbour', *members, '--module', 'atlas', *OPERATOR, *MAJORITY,
+            '--hosts', *(f'{h}.host' for h in hosts), '-o', 'harbour.json')
     start_all(hosts, 'harbour.json', *options, '--dir')
     await_healthy(hosts[0])
     checked('handshake', hosts[0], '-o', 'first')

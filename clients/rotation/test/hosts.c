@@ -47,7 +47,8 @@ void hosts_init(struct hosts *h, struct world *w)
         h->committee = mk_arena_printf(&h->arena, "%s'%s@n%u:7000',", h->committee,
                                        mk_peer_hex(&h->keys[i].peer, hex), i);
     }
-    h->committee = mk_arena_printf(&h->arena, "committee = [%s]\n", h->committee);
+    h->committee = mk_arena_printf(&h->arena, "committee = [%s]\ntrust = 'all'\npublic = 'write'\n",
+                                   h->committee);
 }
 
 static void *hosts_start(struct mk_env *e, unsigned i, void *arg)

@@ -9,7 +9,7 @@ from started_bed import agree, init, main, start, start_all
 from tap import until
 
 OWNERS = 'north', 'south', 'east', 'west'
-HOSTS = '--quorum', 'two-thirds', '--hosts', *(f'{name}.host' for name in OWNERS)
+HOSTS = '--hosts', *(f'{name}.host' for name in OWNERS)
 SCRIPT = 'tides/tides.py'
 PROGRAM = '--program', SCRIPT
 ADD = 'call', 'tides.toml', 'add', '{"name": "ann", "amount": 5}', *OPERATOR
@@ -22,7 +22,7 @@ def founding() -> None:
     init(*OWNERS)
     key('operator')
     checked('new', 'organism', 'tides', '--lang', 'python')
-    checked('compose', 'organism', 'tides', './tides', *OPERATOR, *HOSTS, '-o', 'tides.toml')
+    checked('compose', 'organism', 'tides', './tides', *OPERATOR, '--public', *HOSTS, '-o', 'tides.toml')
     checked('compose', 'coalition', 'harbour', '--module', 'atlas', *OPERATOR, *HOSTS, '-o', 'harbour.toml')
     start_all(OWNERS, 'harbour.toml', '--wait', '--dir')
     checked('backup', 'west', '-o', 'saved', '--with-key')

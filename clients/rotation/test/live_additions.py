@@ -5,6 +5,7 @@ import os
 from pathlib import Path
 
 import wasm_bed
+from hosts_bed import fix_writers
 from live_bed import ask, checked
 from proposals_bed import propose
 from rotation_bed import WAIT, edit, fails, key
@@ -39,7 +40,8 @@ def founding() -> None:
     for name in 'pledges', 'tides':
         checked('new', 'organism', name, '--lang', 'python')
     for name in 'pledges', 'tides', 'berths':
-        checked('compose', 'organism', name, f'./{name}', '--key', 'east.key', *HOSTS, '-o', f'{name}.toml')
+        checked('compose', 'organism', name, f'./{name}', '--key', 'east.key', '--public', *HOSTS, '-o', f'{name}.toml')
+    fix_writers('tides.toml')
     checked('compose', 'coalition', 'harbour', 'pledges.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS, '-o', 'harbour.toml')
     start_all(OWNERS, 'harbour.toml', '--wait', *PLEDGES, '--dir')
 

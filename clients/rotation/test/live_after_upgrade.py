@@ -39,7 +39,7 @@ def upgrading():
     Path('revised.py').write_text(REVISED, encoding='utf-8')
     init(*OWNERS)
     checked('compose', 'organism', 'club', 'club.py', '--admit-map', 'users', *OPERATOR, '--hosts', *(f'{name}.host' for name in OWNERS),
-            '-o', 'club.toml')
+            '--public', '-o', 'club.toml')
     start_all(OWNERS, 'club.toml', '--program', 'club.py', '--no-journal', '--dir')
     checked('handshake', 'north', '-o', 'first')
     call('first', 'operator', 'enrol', key=peers['ann'], name='ann')

@@ -20,7 +20,7 @@ class Closed(Harbour):
     def start(self):
         peers = json.dumps([key('writer'), key('integrator')])
         edit(self.organism('berths'), 'berths.toml',
-             ('acl = []', f'trust = "majority"\nacl = [{{ require = "peers", peers = {peers} }}]'),
+             ('"all"', '"majority"'), ('acl = []', f'acl = [{{ require = "peers", peers = {peers} }}]'),
              ('[[surface]]', '[[surface]]\nkind = "map"\nname = "ships"\nlayout = "str>str"\n[[surface]]'))
         Path('0.toml').write_text(f'{self.head}instance_name = "harbour"\n{member("berths", "berths.toml")}')
         key('hosts/0/store')

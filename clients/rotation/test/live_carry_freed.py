@@ -6,6 +6,7 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import address, init, main, rotate, start, start_all
@@ -56,7 +57,8 @@ def founding() -> None:
     key('operator')
     Path('map.toml').write_text('schema_version = 1\nkind = "organism"\nname = "berths"\n'
                                 'surface = [{ kind = "map", name = "ships", layout = "u16>str" }]\n', encoding='utf-8')
-    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'berths.toml')
+    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--public', '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'berths.toml')
+    fix_writers('berths.toml')
     start_all(OWNERS, 'berths.toml', '--dir')
     checked('handshake', 'north', '-o', 'site')
     checked('put', 'berths.toml', '7', 'Albatross', *OPERATOR, *WAIT)

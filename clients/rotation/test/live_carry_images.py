@@ -27,7 +27,7 @@ class Guests(Harbour):
         checked('emulator', 'old', '--mr-td', IMAGES['old'])
         shutil.copytree('old', 'new')
         checked('emulator', 'new', '--mr-td', IMAGES['new'])
-        edit(self.organism('berths'), 'old.toml', ('acl = []', f'trust = "majority"\n{acl("old")}'),
+        edit(self.organism('berths'), 'old.toml', ('"all"', '"majority"'), ('acl = []', acl('old')),
              ('"stream"', '"map"'), ('"u64"', '"str>str"'))
         edit('old.toml', 'both.toml', (acl('old'), acl('old', 'new')))
         edit('old.toml', 'new.toml', (acl('old'), acl('new')))
@@ -110,7 +110,7 @@ def late_host(h):
 
 def trusted_operator(h):
     """without majority trust, a client does not follow the data to a deployment without attestation either"""
-    edit('new.toml', 'plain.toml', ('"berths"', '"quays"'), ('trust = "majority"', ''), (acl('new'), 'acl = []'))
+    edit('new.toml', 'plain.toml', ('"berths"', '"quays"'), ('"majority"', '"all"'), (acl('new'), 'acl = []'))
     edit('plain.toml', 'attested.toml', ('acl = []', f'acl = [{{ require = "tdx", mr_td = "{IMAGES["new"]}" }}]'))
     for host in h.hosts:
         host.stop()

@@ -3,6 +3,7 @@ from pathlib import Path
 
 from build_bed import build, use_python
 from club_bed import OPERATOR, call, exercise, peers, prepare, visits
+from hosts_bed import fix_writers
 from live_bed import checked
 from rotation_bed import WAIT, fails
 from started_bed import agree, init, main, rotate, start_all
@@ -18,7 +19,8 @@ def founding():
     prepare()
     code = build('club.py', '-o', 'club.wasm')['hash']
     init(*OWNERS)
-    checked('compose', 'organism', 'club', 'club.wasm', *OPERATOR, '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'club.toml')
+    checked('compose', 'organism', 'club', 'club.wasm', *OPERATOR, '--public', '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'club.toml')
+    fix_writers('club.toml')
     start_all(OWNERS, 'club.toml', '--accept-code', code, '--dir')
     checked('handshake', 'north', '-o', 'site')
     call('site', 'operator', 'enrol', key=peers['cat'], name='cat')

@@ -16,7 +16,7 @@ COMPOSE = 'compose', 'organism', 'club', 'club.py', *OPERATOR
 def composing():
     """`compose --admit-map` writes both clauses, and `--admit` ignores blanks around an id"""
     prepare()
-    checked(*COMPOSE, '--admit-map', 'users', '--admit', f'{peers["cat"]} \r', '-o', 'club.toml')
+    checked(*COMPOSE, '--admit-map', 'users', '--admit', f'{peers["cat"]} \r', '--public', '-o', 'club.toml')
     listed, by_map = tomllib.loads(Path('club.toml').read_text(encoding='utf-8'))['acl']
     assert set(listed['peers']) == {peers['operator'], peers['cat']} and by_map == {'require': 'map', 'name': 'users'}
 

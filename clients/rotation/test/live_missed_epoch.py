@@ -2,6 +2,7 @@
 import shutil
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import address, agree, init, main, rotate, start, start_all
@@ -35,7 +36,8 @@ def founding() -> None:
     key('operator')
     Path('map.toml').write_text('schema_version = 1\nkind = "organism"\nname = "berths"\n'
                                 'surface = [{ kind = "map", name = "ships", layout = "u16>str" }]\n', encoding='utf-8')
-    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--hosts', *contacts, '-o', 'berths.toml')
+    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--public', '--quorum', 'majority', '--hosts', *contacts, '-o', 'berths.toml')
+    fix_writers('berths.toml')
     start_all(FIRST, 'berths.toml', '--dir')
     for name in LATER:
         proposal = ask('host', 'join', 'berths.toml', '--at', address(), '--name', name, '--dir', name, *WAIT)['hash']

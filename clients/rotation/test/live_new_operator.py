@@ -23,7 +23,7 @@ def peer(name: str) -> str:
 
 
 def compose(limit: int, *options: str, name: str = 'pledges') -> str:
-    checked('compose', 'organism', name, './pledges', '--set', f'limit={limit}', *options, '--listed', *HOSTS, '-o', f'{limit}.toml')
+    checked('compose', 'organism', name, './pledges', '--set', f'limit={limit}', *options, '--public', *HOSTS, '-o', f'{limit}.toml')
     return f'{limit}.toml'
 
 

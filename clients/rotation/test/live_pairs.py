@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import coalition
-from changing_bed import OPERATOR, await_healthy, compose, found, launch, newcomer, own_status, prepare, usage
+from changing_bed import MAJORITY, OPERATOR, await_healthy, compose, found, launch, newcomer, own_status, prepare, usage
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import address, agree, main
@@ -80,7 +80,7 @@ class Harbour:
 
     def compose_pledges(self, limit: int) -> str:
         checked('compose', 'organism', 'pledges', './pledges', f'--set=limit = {limit}', *OPERATOR, '--admit', self.peers['app'],
-                '--hosts', *(f'{name}.host' for name in HOSTS), '-o', f'{limit}.toml')
+                *MAJORITY, '--hosts', *(f'{name}.host' for name in HOSTS), '-o', f'{limit}.toml')
         return f'{limit}.toml'
 
     def start(self) -> None:

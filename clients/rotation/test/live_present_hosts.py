@@ -24,7 +24,7 @@ class Named:
         self.named = {name: Host(name) for name in ('north', 'south', 'east')}
         self.hosts, self.others = list(self.named.values()), []
         head = f'schema_version = 1\noperator = "{key("operator")}"\n'
-        committee = f'committee = {json.dumps([contact(*pair) for pair in self.named.items()])}\n'
+        committee = f'committee = {json.dumps([contact(*pair) for pair in self.named.items()])}\ntrust = "all"\n'
         Path('log.toml').write_text(f'{head}kind = "organism"\nname = "log"\nacl = []\n{committee}'
                                     'surface = [{ kind = "map", name = "lines", layout = "str>str" }]\n')
         Path('0.toml').write_text(f'{head}instance_name = "harbour"\n{member("log", "log.toml")}[atlas]\ninstance = "0"\n{committee}')

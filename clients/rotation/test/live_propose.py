@@ -12,6 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import PROGRAM, ask, checked, run
 from rotation_bed import WAIT, fails, key
 from service_bed import PYTHON_ENV
@@ -109,7 +110,8 @@ def founding():
     hosts = '--hosts', *(f'{name}.host' for name in places)
     keys.update({name: key(name) for name in ('north', 'south', 'writer')})
     checked('new', 'organism', 'pledges', '--lang', 'python')
-    checked('compose', 'organism', 'pledges', './pledges', '--key', 'south.key', *hosts, '-o', 'pledges.toml')
+    checked('compose', 'organism', 'pledges', './pledges', '--key', 'south.key', '--public', *hosts, '-o', 'pledges.toml')
+    fix_writers('pledges.toml')
     checked('compose', 'coalition', 'harbour', 'pledges.toml', '--module', 'atlas', '--module', 'chronicle', '--key', 'north.key',
             *hosts, '-o', 'harbour.toml')
     for name, (_, options) in places.items():

@@ -68,7 +68,7 @@ def outside_ids(h):
     """an owner sees what no id covers: a late trust, retention, names, addresses, signers and a member's hosts"""
     thief = key('thief')
     contact = f'{thief}@127.0.0.1:{h.hosts[0].port}'
-    edit('log.toml', 'quiet.toml', closed(thief), ('acl = ', 'trust = "majority"\ntrust_since = 99\nretention = "1 commits"\n'
+    edit('log.toml', 'quiet.toml', closed(thief), ('"all"', '"majority"'), ('acl = ', 'trust_since = 99\nretention = "1 commits"\n'
          f'peers = ["north={contact}", "{h.hosts[1].peer}@localhost:{h.hosts[1].port}"]\nacl = '))
     (h.hosts[0].folder / 'hosts').write_text(f'north={h.hosts[0].address}\n', encoding='utf-8')
     shown = listed(h, 'log.toml', 'quiet.toml', '--empty', '--grace', '5s')

@@ -59,9 +59,9 @@ def history() -> None:
     """four hosts make backups of different ages, and the last write is in none"""
     init(*OWNERS)
     key('operator')
-    hosts = '--key', 'operator.key', '--quorum', 'two-thirds', '--hosts', *(f'{name}.host' for name in OWNERS)
+    hosts = '--key', 'operator.key', '--hosts', *(f'{name}.host' for name in OWNERS)
     checked('new', 'organism', 'pledges', '--lang', 'python')
-    checked('compose', 'organism', 'pledges', './pledges', '--listed', *hosts, '-o', 'pledges.toml')
+    checked('compose', 'organism', 'pledges', './pledges', '--public', *hosts, '-o', 'pledges.toml')
     checked('compose', 'coalition', 'harbour', 'pledges.toml', '--module', 'atlas', *hosts, '-o', 'harbour.json')
     start_all(OWNERS, 'harbour.json', '--wait', *PROGRAM, '--dir')
     checked('handshake', 'north', '-o', 'site')

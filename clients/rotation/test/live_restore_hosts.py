@@ -8,6 +8,7 @@ import tomllib
 import urllib.request
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from started_bed import address, agree, init, main, rotate, start, start_all
 from rotation_bed import WAIT, fails, key
@@ -37,7 +38,8 @@ def history():
     hosts = '--key', 'operator.key', '--hosts', 'north.host', 'south.host', 'east.host'
     key('operator')
     Path('author.toml').write_text('schema_version = 1\nkind = "organism"\nname = "work"\n[content]\ntype = "board"\n', encoding='utf-8')
-    checked('compose', 'organism', 'work', 'author.toml', *hosts, '-o', 'work.toml')
+    checked('compose', 'organism', 'work', 'author.toml', '--public', *hosts, '-o', 'work.toml')
+    fix_writers('work.toml')
     checked('compose', 'coalition', 'harbour', 'work.toml', '--module', 'atlas', *hosts, '-o', 'harbour.json')
     start_all(('north', 'south', 'east'), 'harbour.json', '--dir')
     checked('committee', 'north', '--wait', *WAIT)

@@ -21,7 +21,7 @@ def both_run() -> None:
     hosts = '--key', 'north.key', '--hosts', 'north.host'
     for name in NAMES:
         checked('new', 'organism', name, '--lang', 'python')
-        checked('compose', 'organism', name, f'./{name}', *hosts, '-o', f'{name}.toml')
+        checked('compose', 'organism', name, f'./{name}', '--public', *hosts, '-o', f'{name}.toml')
     checked('compose', 'coalition', 'harbour', 'pledges.toml', 'tides.toml', '--module', 'atlas', *hosts, '-o', 'harbour.toml')
     start('harbour.toml', '--dir', 'north', '--wait', *PLEDGES, *TIDES, *PLEDGES)
     for name in NAMES:

@@ -3,6 +3,7 @@ import json
 import re
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import address, agree, init, start, start_all
@@ -18,7 +19,8 @@ def found(*modules: str) -> None:
     key('operator')
     hosts = '--hosts', *(f'{name}.host' for name in OWNERS)
     Path('map.toml').write_text(MAP, encoding='utf-8')
-    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, *hosts, '-o', 'berths.toml')
+    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--public', *hosts, '-o', 'berths.toml')
+    fix_writers('berths.toml')
     checked('compose', 'coalition', 'harbour', 'berths.toml', *(f'--module={name}' for name in modules), *OPERATOR, *hosts, '-o', 'harbour.toml')
     start_all(OWNERS, 'harbour.toml', '--dir')
     checked('handshake', 'north', '-o', 'site')

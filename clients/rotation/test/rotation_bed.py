@@ -82,7 +82,7 @@ class Harbour:
         self.hosts = [Host(str(i)) for i in range(size)]
         self.others = []  # processes to end
         self.head = f'schema_version = 1\noperator = "{key("operator")}"\n'
-        self.committee = f'committee = {json.dumps([h.address for h in self.hosts])}\n'
+        self.committee = f'committee = {json.dumps([h.address for h in self.hosts])}\ntrust = "all"\n'
         self.organism('log')
         Path('0.toml').write_text(
             f'# The harbour.\n{self.head}instance_name = "harbour"\n{member("log", "log.toml")}'

@@ -2,6 +2,7 @@
 import json
 from pathlib import Path
 
+from hosts_bed import fix_writers
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import agree, init, start_all
@@ -12,12 +13,15 @@ peers = {}
 
 
 def found(*options):
+    """Anybody may read it. Without --listed, only a rotation changes its writers."""
     init(*OWNERS)
     peers.update({name: key(name) for name in ('operator', 'heir', 'ann', 'bob', 'cat')})
     Path('map.toml').write_text('schema_version = 1\nkind = "organism"\nname = "berths"\n'
                                 'surface = [{ kind = "map", name = "ships", layout = "u16>str" }]\n', encoding='utf-8')
-    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--admit', peers['ann'], *options,
+    checked('compose', 'organism', 'berths', 'map.toml', *OPERATOR, '--admit', peers['ann'], '--public', *options,
             '--hosts', *(f'{name}.host' for name in OWNERS), '-o', 'berths.toml')
+    if '--listed' not in options:
+        fix_writers('berths.toml')
     start_all(OWNERS, 'berths.toml', '--dir')
     checked('handshake', 'north', '-o', 'site')
     assert writes('ann')

@@ -13,6 +13,7 @@ from program import Up, run
 from tap import PATIENCE
 from team_bed import play_in_team
 
+CHOICES = {'reads', 'writes', 'liars'}
 
 
 def doctor(team, directory, timeout=PATIENCE, **variables):
@@ -50,7 +51,8 @@ def healthy(team):
     before = contents()
     for directory in 'alice', 'team':
         findings = doctor(team, directory)
-        assert len({f['check'] for f in findings}) == 11, findings
+        checks = {f['check'] for f in findings}
+        assert checks >= CHOICES and len(checks - CHOICES - {'keeps'}) == 11, findings
         assert all(f['verdict'] == 'ok' or f['check'] == 'disk' for f in findings), findings
     assert contents() == before
     finds(doctor(team, 'team/node.toml'), 'ok', 'process', 'is running')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The owners of a society's hosts raise its quorum, and a fifth host then keeps one from forking.
+"""A society's fifth host raises its quorum, unless the owners have declined that. They can still raise it later.
 
   live_quorum.py PROGRAM
 """
@@ -7,7 +7,7 @@ import json
 
 from program import run
 from tap import until
-from team_bed import play_in_team
+from team_bed import play_in_team, running_team
 
 HOSTS = {}
 
@@ -22,19 +22,44 @@ def raised(team):
     return {'raised' in c['trust'] for node in nodes for c in node.get('components', [])}
 
 
+def seat(team, name, *voters):
+    """Returns the notes that the last voter got."""
+    HOSTS[name], said = team.host(name), ''
+    for voter in voters:
+        HOSTS[voter].says(f'proposes that {name} gets a seat')
+        ran = run('society', 'add-host', f'{voter}-host', '--name', name, cwd=team.folder)
+        assert ran.status == 0, ran
+        said = ran.err
+    return said
+
+
+def seat_four(team):
+    seat(team, 'carol')
+    seat(team, 'dave')
+    team.founder.says('has taken trust')
+    seat(team, 'erin', 'carol')
+    until(lambda: numbers(team) == (3, 2, 1), 'four hosts')
+
+
+def unasked(_):
+    """a fifth host raises the quorum of every committee, and nobody is asked"""
+    with running_team() as team:
+        seat_four(team)
+        assert raised(team) == {False}, raised(team)
+        said = seat(team, 'fay', 'carol', 'dave')
+        assert 'two thirds of the hosts must sign' in said and 'can fork' not in said, said
+        until(lambda: raised(team) == {True}, 'the raise')
+        until(lambda: numbers(team) == (4, 3, 1), 'five hosts')
+
+
 def four(team):
-    """an invitation to a fifth host warns, and names the remedy"""
+    """an owner who has declined the raise is warned of a fifth host"""
     team.join('bob')
     for quorum in 'two-thirds', 'majority':  # the founder withdraws before anything can be signed
         team.does('society', 'quorum', 'team', quorum)
-    HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
-    team.founder.says('has taken trust')
-    HOSTS['erin'] = team.host('erin')
-    HOSTS['carol'].says('proposes that erin gets a seat')
-    team.does('society', 'add-host', 'carol-host', '--name', 'erin')
-    until(lambda: numbers(team) == (3, 2, 1), 'four hosts')
+    seat_four(team)
     said = run('society', 'add-host', 'team', '--name', 'nobody', cwd=team.folder).err
-    assert '1 of the 5 members can fork' in said and 'society quorum DIR two-thirds' in said, said
+    assert '1 of the 5 members can fork' in said and 'two thirds' not in said, said
     assert 'earlier invitation' not in said, said
 
 
@@ -46,15 +71,13 @@ def invited_twice(team):
 
 
 def five(team):
-    """two owners of five raise nothing"""
+    """two of four owners decline the raise, so the other two and a fifth host raise nothing"""
     assert 'only hosts' in team.does('society', 'quorum', 'bob', 'two-thirds', status=1)
     for folder in 'carol-host', 'dave-host':
         team.does('society', 'quorum', folder, 'two-thirds')
-    HOSTS['fay'] = team.host('fay')
-    for name in 'carol', 'dave':
-        HOSTS[name].says('proposes that fay gets a seat')
-        said = run('society', 'add-host', f'{name}-host', '--name', 'fay', cwd=team.folder).err
-        assert '1 of the 5 members can fork' in said, said
+    team.does('society', 'quorum', 'erin-host', 'majority')
+    said = seat(team, 'fay', 'carol', 'erin')
+    assert '1 of the 5 members can fork' in said, said
     until(lambda: numbers(team) == (3, 1, 2), 'five hosts')
     assert raised(team) == {False}, raised(team)
 
@@ -72,4 +95,4 @@ def consent(team):
             until(lambda door=door, name=name: 'error' not in door.value('post_task', once=name, text=name), 'a task')
 
 
-play_in_team(four, invited_twice, five, consent, go_on=False)
+play_in_team(unasked, four, invited_twice, five, consent, go_on=False)

@@ -16,7 +16,7 @@ from team_bed import running_team
 
 RESULT = 'See <img src=x onerror=alert(1)> src/\u202eparse.c \N{CHECK MARK}'
 ROOT = Path(__file__).resolve().parents[3]
-MAP = (ROOT / 'examples/map.toml').read_text()
+MAP = 'trust = "all"\n' + (ROOT / 'examples/map.toml').read_text()
 BANK = ROOT / 'lib/organism/test'
 
 

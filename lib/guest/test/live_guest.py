@@ -82,6 +82,7 @@ operator = "{self.peer}"
 [atlas]
 instance = "default"
 acl = [{self.image.clause.replace('"tdx"', '"peer-tdx"')}]
+public = "write"
 committee = ["{self.peer}@127.0.0.1:{self.port}"]
 ''')
 

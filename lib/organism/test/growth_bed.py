@@ -47,7 +47,7 @@ class Bed:
         (self.folder / 'bank.toml').write_text(head.format('bank', 'trust = "majority"'))
         bank = stable_id('bank')
         (self.folder / 'audit.toml').write_text(
-            head.format('audit', '') + f'members = [{{ stable_id = "{bank}", operator = "{operator}" }}]\n'
+            head.format('audit', 'trust = "all"') + f'members = [{{ stable_id = "{bank}", operator = "{operator}" }}]\n'
             f'[[span.organism]]\nrole = "bank"\nstable_id = "{bank}"\n')
         (self.folder / 'coalition.toml').write_text('schema_version = 1\ninstance_name = "example.test"\n' + ''.join(
             f'[[organism]]\nrole = "{name}"\nstable_id = "{stable_id(name)}"\n' for name in ('bank', 'audit')))

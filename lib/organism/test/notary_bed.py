@@ -22,7 +22,7 @@ SECP256K1 = ('9d8a62f656a8d1615c1294fd71e9cfb3e4855a4f', 'daf5a779ae972f97219730
              '67cbe9d8997f761aecb703304b3800ccf555c9f3dc64214b297fb1966a3b6d831b')
 
 
-def start_notes(folder, name='notes', keys=''):
+def start_notes(folder, name='notes', keys='trust = "all"'):
     with open(os.path.join(ROOT, 'examples/map.toml')) as example:
         return Up(folder, write(folder, name + '.toml', keys + '\n' + example.read()), name=name)
 

@@ -24,9 +24,9 @@ def out_of_fuel(folder: str, keys: str) -> None:
         refused(1, 's; the last such command ran out of fuel', *words)
 
 
-def default_trust(folder: str) -> None:
+def all_trusted(folder: str) -> None:
     """the refusal of a skipped command, and the pause after it, name the fuel"""
-    out_of_fuel(folder, '')
+    out_of_fuel(folder, 'trust = "all"\n')
 
 
 def majority_trust(folder: str) -> None:
@@ -34,4 +34,4 @@ def majority_trust(folder: str) -> None:
     out_of_fuel(folder, 'trust = "majority"\n')
 
 
-main(default_trust, majority_trust)
+main(all_trusted, majority_trust)

@@ -33,6 +33,7 @@ def runaways(folder):
     """a loop, a recursion and a trap fail without a restart; a restart compiles nothing; replay agrees"""
     cache = os.path.join(folder, 'cache')
     file = composed(folder, 'counter', wasm_bed.counter())
+    Path(file).write_text('trust = "all"\n' + Path(file).read_text())
     with program.Up(folder, file, env=os.environ | {'COALITION_CODE_CACHE': cache}) as up:
         for total, (name, logged) in enumerate([('Loop', 'ran out of fuel'), ('Recurse', 'overflowed the stack'),
                                                 ('Trap', 'it aborted in rule')], 1):

@@ -32,7 +32,8 @@ def bank_opens(ops: Operators) -> None:
         ops.give_programs(host)
     clerks = ', '.join(f"'{clerk.devices[0].peer}'" for clerk in people.clerks)
     author.coalition('compose', 'organism', 'bank', 'bank0/bank.py', '--admit-map', 'users', '--set', f"auditor = '{people.auditor.peer}'",
-                     '--set', f'clerks = [{clerks}]', '--key', KEY, '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o', 'bank.toml')
+                     '--set', f'clerks = [{clerks}]', '--key', KEY, '--public', '--quorum', 'majority',
+                     '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o', 'bank.toml')
     operator.receive(author.home / 'bank.toml')
 
     def all_agree(proposal: str) -> None:

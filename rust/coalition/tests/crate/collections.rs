@@ -40,7 +40,7 @@ fn sales(numbers: impl Iterator<Item = u64>) -> Vec<Sale> {
 }
 
 fn write_shop(folder: &Folder, acl: &str) {
-    let head = "schema_version = 1\nkind = \"organism\"\nname = \"shop\"";
+    let head = "schema_version = 1\nkind = \"organism\"\nname = \"shop\"\ntrust = \"all\"";
     folder.write("shop.toml", &format!("{head}\nacl = [{acl}]\n{SHOP}"));
 }
 
@@ -202,7 +202,7 @@ async fn many_tasks_write_at_once_and_a_lagging_watch_catches_up_by_a_snapshot()
 
 #[tokio::test]
 async fn a_read_after_sync_includes_the_writes_of_others_and_needs_a_quorum() {
-    for (name, trust) in [("sync", ""), ("barrier", "trust = 'majority'")] {
+    for (name, trust) in [("sync", "trust = 'all'"), ("barrier", "trust = 'majority'")] {
         let (folder, tea) = (Folder::new(name), String::from("tea"));
         folder.write(
             "shop.toml",

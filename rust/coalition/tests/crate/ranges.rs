@@ -8,6 +8,7 @@ use crate::support::{Folder, fails};
 const SHOP: &str = r#"schema_version = 1
 kind = "organism"
 name = "shop"
+trust = "all"
 
 [[surface]]
 kind = "ordered"

@@ -154,6 +154,6 @@ async fn a_query_is_certified_under_majority_trust() {
 }
 
 #[tokio::test]
-async fn a_query_is_certified_on_demand_under_the_default_trust() {
-    queries_under("", Vouched::Trusted).await;
+async fn a_query_is_certified_on_demand_if_all_are_trusted() {
+    queries_under("trust = 'all'", Vouched::Trusted).await;
 }

@@ -34,9 +34,12 @@ fn start() -> Hosts {
     );
     folder.coalition("key new operator.key");
     folder.coalition(
-        "compose organism berths map.toml --key operator.key -o berths.toml \
+        "compose organism berths map.toml --key operator.key --public -o berths.toml \
          --hosts north.host south.host east.host",
     );
+    // With the clause `listed`, admitting a writer would need no rotation.
+    let composed = fs::read_to_string(folder.0.join("berths.toml")).unwrap();
+    folder.write("berths.toml", &composed.replace("\"listed\"", "\"peers\""));
     let hosts = Hosts(folder);
     for (name, port) in HOSTS.iter().zip(ports) {
         drop(port);
