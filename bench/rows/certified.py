@@ -33,7 +33,7 @@ def certified(b: Bench, clients: int) -> Figures:
 
 
 def rows_certified_cpu(b: Bench) -> None:
-    """The plain write is that of the other rows: three members with the default trust."""
+    """The plain write is that of the other rows: three members under trust = "all", on Raft."""
     def plain() -> Figures:
         with Committee(b) as committee:
             return writes(committee, 64)

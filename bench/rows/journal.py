@@ -66,5 +66,5 @@ def rows_journal_writes(b: Bench) -> None:
                   'rate', '>= 0.9')
 
     for clients, keepers in (1, EVERY), (64, FIRST), (64, EVERY):
-        compare('default trust', clients, keepers)
+        compare('trust = "all"', clients, keepers)
         compare('majority trust', clients, keepers, KV_TRUST='1')

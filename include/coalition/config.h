@@ -173,7 +173,7 @@ struct coa_anchors {
     struct mk_trust trusts[COA_ANCHORS];
 };
 /** anchors_digest = hash_many("anchors|" V, root, operator or ZERO, six H(pc(roster)) or ZERO),
- * with six pc(Trust) at the end if any is not the default. */
+ * with six pc(Trust) at the end if any is not MK_TRUST_ALL. */
 struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct coa_anchors *a,
                                 struct coa_explain *x);
 

@@ -72,10 +72,10 @@ void mk_apply_each_satisfied(const struct mk_apply *a,
  *  5. A member that completed a skipped run rewinds once the decision is final. It reports nothing
  *     for the entries between a skipped run and the decision.
  *  6. A result is recorded only when a quorum has reported it. Where a minority may lie, a member
- *     reports only what its disk says it has completed. Under the default trust that holds only
+ *     reports only what its disk says it has completed. Under trust = "all" that holds only
  *     for runs whose answers wait (7). Of the others it may forget, and a record between a skipped
  *     run and the decision is then void: it never had a certificate.
- *  7. Under the default trust a member answers at once, unless a run was expensive or another
+ *  7. Under trust = "all" a member answers at once, unless a run was expensive or another
  *     member has said that it abandoned it; then it waits for a quorum of results. A member votes
  *     only when each of the others has said that it has not answered, or has been silent for
  *     three seconds. So like any uncertified answer, this one presumes that the rule behaves alike

@@ -44,7 +44,7 @@ struct mk_bond_offer {
 bool mk_bond_offer(struct mk_bond *b, struct mk_bond_offer *ret, struct mk_arena *arena);
 
 /** The operator that a quorum of the bond's newest roster names in these answers, of which each
- * peer has at most one. None under the default trust. *ret_is_appointed: no hand-over that the bond
+ * peer has at most one. None under trust = "all". *ret_is_appointed: no hand-over that the bond
  * knows has led to that key. */
 struct mk_opt_peer mk_bond_named_operator(struct mk_bond *b, bool *ret_is_appointed,
                                           const struct mk_member_standing *v, size_t n);

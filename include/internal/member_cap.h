@@ -9,7 +9,7 @@
 #include <mosaik/cap.h>
 
 /** How much of a cap of `allowed` the present sender may fill. The members that may lie get half of
- * it together, and each at least 1. UINT64_MAX for other senders, and under the default trust. */
+ * it together, and each at least 1. UINT64_MAX for other senders, and under trust = "all". */
 uint64_t mk_cap_member_limit(const struct mk_apply *a, uint64_t allowed);
 /** For a table in which even a few invented keys do harm: such a member may send entries only for
  * its own key. Returns 0, or the result of mk_refuse(). */

@@ -3,7 +3,7 @@
  *
  * What a driver proposes is one member's word, so a machine verifies it or takes it from several.
  * On Raft, what a member has applied is its leader's word until a quorum has sealed it, so a driver
- * always waits for that before it signs, releases or pays. Under the default trust one member is
+ * always waits for that before it signs, releases or pays. Under trust = "all" one member is
  * enough, and nothing waits. */
 #ifndef MOSAIK_DISTRUST_H
 #define MOSAIK_DISTRUST_H
@@ -38,7 +38,7 @@ struct mk_sighting {
 /** Is a fact sealed? fact is bytes that the driver has just read from the state and is about to act
  * on. True once the log is sealed up to the entry at which s was first given these bytes; other
  * bytes start the wait again, so keep one sighting for each thing that waits. After false, the
- * driver's `changed` comes when it is time to ask again. Always true under the default trust, and
+ * driver's `changed` comes when it is time to ask again. Always true under trust = "all", and
  * on a replica, whose state is certified. */
 bool mk_host_sealed(struct mk_host *h, struct mk_sighting *s, struct mk_bytes fact);
 

@@ -34,7 +34,7 @@ struct mk_journal_change {
 enum mk_journal_origin {
     MK_JOURNAL_NO_COMMAND, /* a timer, an upgrade or a retirement */
     MK_JOURNAL_CERTIFIED,  /* the sender, the command and the outcome have a receipt */
-    MK_JOURNAL_TRUSTED,    /* they are the host's word, as the default trust allows */
+    MK_JOURNAL_TRUSTED,    /* they are the host's word, as trust = "all" allows */
 };
 
 /** One command with all that it changed. The changes are always certified. */

@@ -20,7 +20,7 @@ extern "C" {
 /** As mk_execute_wait() with MK_STEP_CERTIFIED. The proof is appended to out_proof, also if the
  * machine refuses the command. Nothing is appended if the outcome has no receipt, as after a
  * timeout or a refusal by the ACL, or if the proof would exceed the limits of proof.h.
- * MK_ENOTSUP: the committee has the default trust, and nothing was sent. */
+ * MK_ENOTSUP: the committee has trust = "all", and nothing was sent. */
 int mk_execute_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_buf *out_proof,
                            struct mk_bytes command, uint32_t timeout_ms, struct mk_arena *arena,
                            struct mk_fault *reterr);
@@ -78,7 +78,7 @@ struct mk_proven_receipt {
 
 /** Verifies a proof, given as bytes or as their hex digits. Pure. rules may be NULL. *ret is lent
  * from proof and arena. Returns 0 for the proof of a refusal too. Errors as mk_proof_check();
- * MK_EREFUSED also for another command or sender, a barrier, or an epoch of the default trust. */
+ * MK_EREFUSED also for another command or sender, a barrier, or an epoch of trust = "all". */
 MK_NODISCARD int mk_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
                                         const struct mk_reference *anchor,
                                         const struct mk_receipt_rules *rules,

@@ -1,8 +1,8 @@
 /* trust.h - how far the members of a committee must trust each other (docs/explanation/trust.md).
  *
- * By default every member must be honest. Under trust = "majority" a minority may lie, and gets
- * nothing false certified. That page says how many liars can fork or stop a committee. The trust
- * enters no id. Everything here is pure, so machines may call it. */
+ * Under trust = "majority" a minority may lie, and gets nothing false certified. Under
+ * trust = "all" every member must be honest. That page says how many liars can fork or stop a
+ * committee. The trust enters no id. Everything here is pure, so machines may call it. */
 #ifndef MOSAIK_TRUST_H
 #define MOSAIK_TRUST_H
 
@@ -20,13 +20,13 @@ enum mk_trust_rule {
 
 #define MK_TRUST_MEMBERS_MIN 3u /* of a roster under any rule but MK_TRUST_ALL */
 
-/** All zero is the default. Epochs before `since` are under MK_TRUST_ALL. */
+/** All zero is MK_TRUST_ALL. Epochs before `since` are under MK_TRUST_ALL. */
 #define MK_TRUST_TABLE(F, S)                     \
     F(S, mk_u8, rule)   /* enum mk_trust_rule */ \
     F(S, mk_u64, since) /* 1: from the founding; 0 with MK_TRUST_ALL */
 MK_STRUCT_DECLARE(mk_trust, MK_TRUST_TABLE)
 
-/** Whether a minority may lie in that epoch. t may be NULL here and below: the default. */
+/** Whether a minority may lie in that epoch. t may be NULL here and below: MK_TRUST_ALL. */
 bool mk_trust_tolerates_liars(const struct mk_trust *t, uint64_t epoch);
 /** How many members of r sign a certificate or a roster change. */
 size_t mk_trust_quorum(const struct mk_trust *t, const struct mk_roster *r);
@@ -42,7 +42,7 @@ bool mk_trust_lowers(const struct mk_trust *known, const struct mk_trust *offere
 struct mk_trust mk_trust_join(const struct mk_trust *a, const struct mk_trust *b);
 /** "all", "majority" or "two-thirds". */
 const char *mk_trust_name(const struct mk_trust *t);
-/** Appends the lines that state t in a file, beside `committee`; none for the default. */
+/** Appends the lines that state t in a file, beside `committee`; none for MK_TRUST_ALL. */
 void mk_trust_put_toml(struct mk_buf *out, const struct mk_trust *t);
 
 /** mk_roster_change_check(), where each of the two rosters signs with the quorum of its own epoch.

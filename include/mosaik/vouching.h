@@ -8,11 +8,11 @@ extern "C" {
 
 /** Every value but the first means that the answer is one member's claim, and says why. */
 enum mk_vouched {
-    /** So many members gave it that one is honest. Under the default trust, a majority did. */
+    /** So many members gave it that one is honest. Under trust = "all", a majority did. */
     MK_VOUCHED_CERTIFIED,
-    MK_VOUCHED_TRUSTED,       /* the committee has the default trust, and no more was requested */
-    MK_VOUCHED_ONE_MEMBER,    /* the caller has asked only one */
-    MK_VOUCHED_OLDER_MEMBERS, /* too many run a release before 0.7.0 */
+    MK_VOUCHED_TRUSTED,           /* the committee has trust = "all", and no more was requested */
+    MK_VOUCHED_ONE_MEMBER,        /* the caller has asked only one */
+    MK_VOUCHED_OLDER_MEMBERS,     /* too many run a release before 0.7.0 */
     MK_VOUCHED_NOT_DETERMINISTIC, /* honest members differ: the query reads a clock or a file */
 };
 

@@ -40,7 +40,7 @@ int mk_trust_count_change(struct mk_trust *io, const struct mk_roster_change *ch
 /** The head of no surface by which a change says that its roster takes the rule. Both rosters sign
  * it, and whoever follows the chain learns the trust from it. */
 struct mk_head mk_trust_head(const struct mk_roster *old, enum mk_trust_rule rule);
-/** The trust that a change takes; the default for any other change. */
+/** The trust that a change takes; MK_TRUST_ALL for any other change. */
 struct mk_trust mk_change_trust(const struct mk_roster_change *change);
 /** The same for a change that raises the quorum to two thirds (spec/trust.md, "Raising the
  * quorum"). Only members act on it. */

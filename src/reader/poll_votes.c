@@ -60,7 +60,7 @@ unsigned mk_votes_like(const struct mk_poll *p, const struct mk_poll_vote *v)
     return members;
 }
 
-/* Under the default trust a certified answer has a quorum, as a certificate has. A transaction's
+/* Under trust = "all" a certified answer has a quorum, as a certificate has. A transaction's
  * look-ups have certificates of their own. */
 static size_t votes_least(const struct mk_poll *p)
 {

@@ -39,7 +39,7 @@ static const struct {
     const char *name, *reason;
 } vouch_texts[] = {
     [MK_VOUCHED_CERTIFIED] = {"certified", ""},
-    [MK_VOUCHED_TRUSTED] = {"trusted", "one member has answered, as the default trust allows"},
+    [MK_VOUCHED_TRUSTED] = {"trusted", "one member has answered, as trust = \"all\" allows"},
     [MK_VOUCHED_ONE_MEMBER] = {"one_member", "only one member was asked"},
     [MK_VOUCHED_OLDER_MEMBERS] =
         {"older_members",

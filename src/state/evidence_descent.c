@@ -26,7 +26,7 @@ bool mk_apply_knows_descent(const struct mk_apply *a)
     return a->s->level >= MK_PROTOCOL_DESCENT;
 }
 
-/* Under the default trust, the member that sends the evidence could have anything certified. */
+/* Under trust = "all", the member that sends the evidence could have anything certified. */
 bool mk_evidence_requires_descent(const struct mk_apply *a)
 {
     return mk_apply_knows_descent(a) && mk_apply_tolerates_liars(a);

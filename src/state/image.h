@@ -40,7 +40,7 @@ const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
 bool mk_filling_trim(struct mk_filling *f, uint64_t bytes);
 /** Have all pieces been put, and no more? */
 bool mk_filling_is_whole(const struct mk_filling *f);
-/** It is whole: the hash that the state would have. false: it is of the default trust. */
+/** It is whole: the hash that the state would have. false: it is of trust = "all". */
 bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret);
 /** It is whole, and of a carried state: a hash over all that a machine can read of it, under any
  * trust. */

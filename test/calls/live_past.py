@@ -241,7 +241,7 @@ def read_cut_journal(h: FourHosts) -> None:
 
 
 def with_a_gap(_: FourHosts) -> None:
-    """without a journal it says so; one without its beginning raises Incomplete and goes on, and a mirror waits; the default trust gives the host's word"""
+    """without a journal it says so; one without its beginning raises Incomplete and goes on, and a mirror waits; trust = "all" gives the host's word"""
     with four_hosts() as others:
         read_cut_journal(others)
 

@@ -245,13 +245,13 @@ def by_trust_file(h: FourHosts) -> None:
 
 
 def default_trust(h: FourHosts) -> None:
-    """under the default trust, each interface refuses before it sends"""
+    """under trust = "all", each interface refuses before it sends"""
     from coalition import Agent, read_key
     with four_hosts() as other:
         found(other, tolerates_liars=False)
         ran = pay(FIVE, '--proof', 'none.proof', '--json=errors')
         error = json.loads(ran.out)['error']
-        assert (ran.status, error['cause'], error['applied']) == (1, 'not_certified', 'no') and 'default trust' in ran.err, ran
+        assert (ran.status, error['cause'], error['applied']) == (1, 'not_certified', 'no') and 'trust = "all"' in ran.err, ran
         with Agent(key=read_key('operator.key')) as agent:
             failure = raised(lambda: agent.bind_file('site', 'till').call_with_receipt('pay', FIVE))
             assert (failure.cause, failure.applied) == ('not_certified', 'no'), failure

@@ -147,7 +147,7 @@ void door_query(struct door_call *c, struct door_component *to, const struct mk_
                 const void *query);
 /** The same with options. The timeout is the call's. */
 void door_query_as(struct door_call *c, struct door_component *to, struct mk_query_request request);
-/** door_query() that saves a round trip under the default trust, where any member may answer from
+/** door_query() that saves a round trip under trust = "all", where any member may answer from
  * its own state. */
 void door_query_any(struct door_call *c, struct door_component *to, const struct mk_type *type,
                     const void *query);

@@ -22,7 +22,7 @@ struct raising {
     json_t *labels;
     struct owners_effects effects;
     struct mk_proposal_committee committees[MK_PROPOSAL_COMMITTEES_MAX];
-    size_t n, n_trusting; /* the latter have the default trust */
+    size_t n, n_trusting; /* the latter have trust = "all" */
 };
 
 static bool raise_is_chosen(struct raising *r, const struct mk_component_status *component)

@@ -15,7 +15,7 @@ use crate::{Bond, Datum, Error, ErrorKind, File, PeerId, Result, UniqueId, growt
 pub enum Vouched {
     /// So many members gave it that one of them is honest.
     Certified,
-    /// The committee has the default trust, and no more was requested.
+    /// The committee has trust = "all", and no more was requested.
     Trusted,
     /// Only one member was asked.
     OneMember,

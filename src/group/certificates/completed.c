@@ -2,7 +2,7 @@
  *
  * A quorum of results and a quorum of votes exclude each other only if no member does both. So a
  * member never votes for a run up to this index. Where a minority may lie, the index is durable
- * before a result is reported; it shares the sync of the member's seal. Under the default trust
+ * before a result is reported; it shares the sync of the member's seal. Under trust = "all"
  * that would cost a sync, so only a result for which answers wait is held back for it. Otherwise
  * the index is stored along with the next entries. */
 #include "group/certificates/certificates.h"

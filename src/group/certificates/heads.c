@@ -15,7 +15,7 @@
  *
  * A signature over another commit or state at an index that we know is verified at
  * once. Its signer is dropped, and the members look for evidence (conflicts.c). Once a majority
- * signed the other one, two certificates exist: under the default trust this member stops. */
+ * signed the other one, two certificates exist: under trust = "all" this member stops. */
 #include "group/certificates/heads.h"
 
 #include "base/planted.h"

@@ -9,7 +9,7 @@
  * a member its way back, but gets nothing signed twice.
  *
  * A member of a build before protocol 6 reports nothing. While one is linked, no quorum is awaited.
- * Under the default trust followers need no links to each other, so the hub tells them when it
+ * Under trust = "all" followers need no links to each other, so the hub tells them when it
  * has a quorum. */
 #include "group/certificates/results.h"
 
@@ -91,7 +91,7 @@ static bool results_speaks(const struct mk_member *m)
     return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_RESULTS;
 }
 
-/* Under the default trust a follower mostly needs only the hub's report. On Simplex a report
+/* Under trust = "all" a follower mostly needs only the hub's report. On Simplex a report
  * travels with the seal of its entry, without which it cannot be recorded. */
 static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
 {
@@ -264,7 +264,7 @@ void mk_results_forget(struct mk_member *m)
 
 /* --- applying --------------------------------------------------------------------------------- */
 
-/* Equal for members that have the same log up to e. Under the default trust there is no hash of the
+/* Equal for members that have the same log up to e. Under trust = "all" there is no hash of the
  * log, but the entry's branch is enough, and the entry's start tells most forks apart. */
 static struct mk_id results_log_id(const struct mk_group *g, const struct mk_order_entry *e)
 {

@@ -1,5 +1,5 @@
 /* seals.h - what the files of a member ask of each other where a minority may lie (spec/trust.md,
- * "Seals", "Sealed snapshots", "Lost data"). Under the default trust all of it does nothing. */
+ * "Seals", "Sealed snapshots", "Lost data"). Under trust = "all" all of it does nothing. */
 #ifndef GROUP_SEALS_H
 #define GROUP_SEALS_H
 

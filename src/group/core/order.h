@@ -59,7 +59,7 @@ struct mk_order_snapshot {
     uint64_t from;                     /* the seat of the member that it is fetched from */
     struct mk_member *giver;           /* that member, if known: a liar can name any seat */
     const struct mk_filling *content;  /* of a fetched one */
-    const struct mk_log_point *sealed; /* likewise; zeros under the default trust */
+    const struct mk_log_point *sealed; /* likewise; zeros under trust = "all" */
 };
 
 /** Each step may be refused with an error. */

@@ -22,7 +22,7 @@ struct trusted_text {
 
 static struct trusted_text trusted_text_of(const struct mk_trust *t)
 {
-    struct trusted_text x = {"the default trust"};
+    struct trusted_text x = {"trust = \"all\""};
 
     if (t->rule != MK_TRUST_ALL)
         snprintf(x.text, sizeof x.text, "trust = \"majority\"%s from epoch %" PRIu64,

@@ -115,7 +115,7 @@ MK_STRUCT_DECLARE(mk_admit_judge, MK_ADMIT_JUDGE_TABLE)
     F(S, mk_text, reason)
 MK_STRUCT_DECLARE(mk_admit_judged, MK_ADMIT_JUDGED_TABLE)
 
-/* In place of the hello, from a member whose trust is not the default. */
+/* In place of the hello, from a member with majority trust. */
 #define MK_TRUST_HELLO_TABLE(F, S) \
     F(S, mk_member_hello, hello)   \
     F(S, mk_trust, trust)

@@ -165,7 +165,7 @@ struct mk_group {
     struct mk_wake_part wake;
     struct mk_turn_part turn;
     struct mk_hub_part hub;
-    struct mk_removal *removal; /* NULL under the default trust */
+    struct mk_removal *removal; /* NULL under trust = "all" */
     struct mk_removals_part removals;
     struct mk_rosters_part rosters;
     struct mk_diverged_part diverged;

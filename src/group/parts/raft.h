@@ -158,7 +158,7 @@ struct mk_censorship_part {
 /** Limits on unsealed data. */
 struct mk_intake_part {
     uint64_t room;    /* bytes of entries that may come before the log is counted again */
-    uint64_t exempt;  /* the last entry that was applied under the default trust */
+    uint64_t exempt;  /* the last entry that was applied under trust = "all" */
     uint64_t senders; /* slots of the members that sent entries to a full log, as bits */
     uint64_t ask_ns, warn_ns;
     uint64_t large_ns; /* when a large message with entries last came */

@@ -1,7 +1,7 @@
 /* commands.c - the way of a command (requests/pending.c) to the leader's log.
  *
  *   we lead -------> QUEUED --batch.c--> PROPOSED
- *   leader linked -> FORWARDED; under the default trust the leader's answer counts
+ *   leader linked -> FORWARDED; under trust = "all" the leader's answer counts
  *   neither -------> WAITS
  *
  * When the leader or a link changes, nobody knows what became of the proposed and forwarded ones,

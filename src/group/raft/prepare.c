@@ -231,7 +231,7 @@ static void prepare_probe(struct mk_group *g, struct mk_prepared *x)
     mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {level}});
 }
 
-/* New peers come only under the default trust, so their seats need no signatures. */
+/* New peers come only under trust = "all", so their seats need no signatures. */
 static void prepare_log_switch(struct mk_group *g, const struct mk_prepared *x,
                                const struct newcomers *all)
 {

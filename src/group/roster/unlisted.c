@@ -1,7 +1,7 @@
 /* unlisted.c - see unlisted.h.
  *
  * Only the leader enforces the rule, because the log is replayed without the ACL. That is enough:
- * under the default trust a leader is believed anyway, and under majority trust every member checks
+ * under trust = "all" a leader is believed anyway, and under majority trust every member checks
  * that a quorum has signed each change. */
 #include "group/roster/unlisted.h"
 

@@ -4,7 +4,7 @@
  * That tells it when no quorum of votes can form. Nothing is signed, so where a minority may lie a
  * false reply can only make it withdraw its vote sooner.
  *
- * Under the default trust a member answers clients before any result is agreed. A skip would undo
+ * Under trust = "all" a member answers clients before any result is agreed. A skip would undo
  * such an answer, so the reply also says whether it may have given one. If it has not, it promises
  * to wait for a quorum of results. A member that is silent for STANCES_SILENT_MS is passed over. */
 #include "base/planted.h"

@@ -81,7 +81,7 @@ int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct m
         return rv;
     if (!mk_filling_is_whole(f))
         return mk_fault(reterr, MK_EMALFORMED, "it is cut short");
-    (void)mk_filling_hash(f, &hash); /* ZERO on both sides under the default trust */
+    (void)mk_filling_hash(f, &hash); /* ZERO on both sides under trust = "all" */
     if (!mk_id_eq(&hash, &s->point.state) && !MK_PLANTED(UNSEALED_SNAPSHOT))
         return mk_fault(reterr, MK_ESIGNATURE, "its state is not the one that is sealed");
     if (mk_filling_founding(f, &founding) && !mk_fact_is_founding(g, founding))

@@ -156,7 +156,7 @@ int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr)
         return 0;
     mk_fault_for(
         reterr, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED,
-        "%.*s has the default trust, under which commands get no receipts, so the command was not "
+        "%.*s has trust = \"all\", under which commands get no receipts, so the command was not "
         "sent; send it without a proof, or get a new handshake once the committee has majority "
         "trust",
         (int)b->reference.label.n, b->reference.label.p);

@@ -119,7 +119,7 @@ static int receipt_check_signers(unsigned *ret_members, const struct mk_receipt_
         return rv;
     if (!mk_trust_tolerates_liars(&trust, p->certificate.head.epoch))
         return mk_fault(reterr, MK_EREFUSED,
-                        "its signers had the default trust, under which there are no receipts");
+                        "its signers had trust = \"all\", under which there are no receipts");
     if (receipt_is_from_before(p, &trust))
         return mk_fault(reterr, MK_EREFUSED,
                         "its outcome is from before the committee took majority trust, so nothing "

@@ -1,4 +1,4 @@
-/* intake.h - how much unsealed data a follower accepts. Under the default trust it accepts all. */
+/* intake.h - how much unsealed data a follower accepts. Under trust = "all" it accepts all. */
 #ifndef GROUP_INTAKE_H
 #define GROUP_INTAKE_H
 

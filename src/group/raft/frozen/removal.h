@@ -1,5 +1,5 @@
-/* removal.h - what Raft's driver asks of removal (spec/trust.md, "Removal"). Under the
- * default trust all of it does nothing. */
+/* removal.h - what Raft's driver asks of removal (spec/trust.md, "Removal"). Under
+ * trust = "all" all of it does nothing. */
 #ifndef GROUP_REMOVAL_H
 #define GROUP_REMOVAL_H
 
