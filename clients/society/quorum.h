@@ -7,6 +7,7 @@
 #include "change.h"
 #include "web/json.h"
 
+#include <coalition/file.h>
 #include <internal/choices.h>
 
 /** The command `society quorum`. */

@@ -7,8 +7,13 @@
 #ifndef INTERNAL_CHOICES_H
 #define INTERNAL_CHOICES_H
 
-#include <coalition/file.h>
 #include <internal/tolerance.h>
+
+struct coa_choices;
+struct coa_coalition_file;
+struct coa_notes;
+struct coa_organism_file;
+struct mk_acl_composition;
 
 /** A component, as its file describes it. All is borrowed. */
 struct coa_chooser {
@@ -22,9 +27,8 @@ struct coa_chooser {
     const struct coa_organism_file *timed;
 };
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f);
-/** f must ship it. */
-struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f,
-                                         enum coa_module_kind kind);
+/** kind is an enum coa_module_kind, which f must ship. */
+struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f, unsigned kind);
 struct coa_chooser coa_chooser_of_issuer(const struct coa_coalition_file *f);
 
 /** The trust of a new committee of so many members: the safest that its file does not decline. */

@@ -3,10 +3,10 @@
 
 #include "coalition/toml.h"
 
+#include <coalition/file.h>
 #include <coalition/modules.h>
 #include <coalition/service.h>
 #include <internal/access.h>
-#include <internal/cleanup.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
@@ -21,8 +21,7 @@ struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f)
                                 .warnings = f->warnings, .timed = f};
 }
 
-struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f,
-                                         enum coa_module_kind kind)
+struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f, unsigned kind)
 {
     const struct coa_module_config *module = coa_module_body(&f->config, kind);
 

@@ -154,7 +154,7 @@ def _():
     hosted('notes.toml', hosts, putter('site'), '1 of 4 hosts may lie or be down')
 
 
-@way('own', 'new')
+@way('own', 'new organism')
 def _():
     """the project's template is closed on real hosts, which keep its history"""
     must('new', 'organism', 'tally', '--lang', 'python')
@@ -257,9 +257,9 @@ def _():
 
 def no_way_is_missing(_):
     """each command that creates a service has a case here"""
-    names = re.findall(r'(?m)^ *((?:[a-z]+ )?(?:new|init))  ', must('help', '--all'))
-    makes_only_keys = {'account new', 'host init', 'key new'}
-    assert len(names) > len(makes_only_keys) and set(names) - makes_only_keys <= WAYS['own'].keys() | WAYS['services'].keys(), names
+    names = re.findall(r'(?m)^ *((?:[a-z]+ )?(?:new|init)|new organism)  ', must('help', '--all'))
+    start_nothing = {'account new', 'host init', 'key new', 'new'}  # the last writes source code into our tree
+    assert len(names) > len(start_nothing) and set(names) - start_nothing <= WAYS['own'].keys() | WAYS['services'].keys(), names
 
 
 if __name__ == '__main__':
