@@ -146,6 +146,10 @@ bool rotation_starts_signers(const struct rotation *r);
 /** What a step does in this rotation; NULL: it has nothing to do. */
 const char *rotation_describe(struct rotation *r, enum rotation_step step);
 
+/* --- choices.c -------------------------------------------------------------------------------- */
+
+[[nodiscard]] int rotation_check_choices(struct rotation *r);
+
 /* --- losses.c --------------------------------------------------------------------------------- */
 
 /** Does the move end a deployment whose state is not carried over? */

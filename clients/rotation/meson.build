@@ -1,4 +1,4 @@
-organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
+organisms_src += files('cards.c', 'committees.c', 'files.c', 'choices.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
 organisms_src += files('carry.c', 'markers.c', 'phases.c', 'writers.c')
 organisms_src += files('abandon.c', 'consent.c', 'cutover.c', 'detach.c', 'logs.c', 'predecessors.c', 'rebase.c')

@@ -204,6 +204,8 @@ static int run_resume(struct rotation *r, const struct rotation_options *o)
     MK_TRY(run_find_plan(r, o));
     if (rotation_phase(r) >= ROTATION_PHASE_RETIRING || rotation_was_detached(r))
         return 0;
+    if (r->proposal == NULL && rotation_phase(r) == ROTATION_PHASE_NEW)
+        MK_TRY(rotation_check_choices(r));
     return rotation_check_losses(r);
 }
 

@@ -11,8 +11,10 @@
 
 struct coa_choices;
 struct coa_coalition_file;
+struct coa_module_config;
 struct coa_notes;
 struct coa_organism_file;
+struct coa_warnings;
 struct mk_acl_composition;
 
 /** A component, as its file describes it. All is borrowed. */
@@ -21,7 +23,7 @@ struct coa_chooser {
     const struct mk_acl_composition *acl;
     bool can_refuse_hosts;                      /* see coa_service */
     bool is_issuer;                             /* its writers get tickets, and it has no readers */
-    struct coa_warnings warnings;               /* of its file */
+    const struct coa_warnings *warnings;        /* of its file */
     const struct coa_module_config *randomness; /* NULL: it is another component */
     /** An organism whose content's time limits will be in force; otherwise NULL. */
     const struct coa_organism_file *timed;

@@ -7,6 +7,7 @@
 #include <coalition/modules.h>
 #include <coalition/service.h>
 #include <internal/access.h>
+#include <internal/cleanup.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
@@ -18,21 +19,21 @@ struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f)
     /* Only an author's organism is known by its layouts alone. */
     return (struct coa_chooser){&f->notes, &f->config.acl,
                                 f->service == NULL || f->service->can_refuse_hosts,
-                                .warnings = f->warnings, .timed = f};
+                                .warnings = &f->warnings, .timed = f};
 }
 
 struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f, unsigned kind)
 {
     const struct coa_module_config *module = coa_module_body(&f->config, kind);
 
-    return (struct coa_chooser){&f->modules[kind], &module->acl, .warnings = f->warnings,
+    return (struct coa_chooser){&f->modules[kind], &module->acl, .warnings = &f->warnings,
                                 .randomness = kind == COA_RANDOMNESS ? module : NULL};
 }
 
 struct coa_chooser coa_chooser_of_issuer(const struct coa_coalition_file *f)
 {
     return (struct coa_chooser){&f->issuer, &f->config.ticket_issuer->acl, .is_issuer = true,
-                                .warnings = f->warnings};
+                                .warnings = &f->warnings};
 }
 
 /* --- trust ------------------------------------------------------------------------------------ */
@@ -214,8 +215,8 @@ int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *rete
     MK_AUTO_ARENA(arena);
     struct coa_randomness_content content;
 
-    for (size_t i = 0; i < c->warnings.n; i++) {
-        if (coa_warning_is_unpinned(&c->warnings, i))
+    for (size_t i = 0; i < c->warnings->n; i++) {
+        if (coa_warning_is_unpinned(c->warnings, i))
             return mk_fault(
                 reterr, MK_EINVALID,
                 "a machine's owner could run any program under its TDX pins; pin mr_td, "

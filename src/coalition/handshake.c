@@ -10,6 +10,8 @@
 #include "coalition/neutral.h"
 
 #include <internal/choices.h>
+#include <internal/cleanup.h>
+#include <internal/kept.h>
 #include <coalition/service.h>
 #include <internal/code_key.h>
 #include <mosaik/pins.h>
@@ -43,6 +45,7 @@ struct part {
     const struct mk_peer *owner;              /* when the notes state no operator; may be NULL */
     const struct mk_acl_composition *acl;     /* NULL: not known here */
     const struct coa_organism_file *organism; /* NULL: a module or issuer, or not known here */
+    const struct coa_service *module;         /* NULL: it is none, or this build lacks it */
     unsigned needs;
 };
 
@@ -242,6 +245,14 @@ static void handshake_describe_choices(struct part *p)
     if (t.members >= (t.rule == MK_TRUST_ALL ? 1 : MK_TRUST_MEMBERS_MIN)) {
         mk_tolerance_describe(&text, MK_TOLERANCE_LIARS, &t, NULL);
         handshake_put_choice(o, "liars", &text);
+    }
+    if (p->organism != NULL || p->module != NULL) {
+        MK_AUTO_ARENA(a);
+
+        json_object_set_new(o, "keeps",
+                            mk_json_string(p->organism != NULL
+                                               ? coa_kept_by_file(p->organism, &a)
+                                               : coa_kept_by_module(p->module, &p->notes, &a)));
     }
     json_object_set_new(p->o, "choices", o);
 }
@@ -547,6 +558,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     snprintf(p.where, sizeof p.where, "%s", name);
     snprintf(p.role, sizeof p.role, "module %s", name);
     p.acl = &body->acl;
+    p.module = h->services != NULL ? coa_service_of(h->services, mk_str_of(name)) : NULL;
     json_object_set_new(p.o, "instance", json_text(body->instance));
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
     coa_handshake_module_service(h, p.o, &f->config, kind);

@@ -75,3 +75,12 @@ const char *coa_kept_by_file(const struct coa_organism_file *f, struct mk_arena 
     return mk_arena_printf(a, "the present data%s%s; anything earlier only in a host's journal",
                            streams != NULL ? ", and " : "", streams != NULL ? streams : "");
 }
+
+const char *coa_kept_by_module(const struct coa_service *module, const struct coa_notes *notes,
+                               struct mk_arena *a)
+{
+    const char *streams = coa_kept_streams(NULL, module, notes->retention, a);
+
+    return mk_arena_printf(a, "the present data%s%s", streams != NULL ? ", and " : "",
+                           streams != NULL ? streams : "");
+}

@@ -2,10 +2,12 @@
  * owners have left that to an omission (internal/choices.h). */
 #include "doctor.h"
 #include "examined.h"
+#include "host/node_journal.h"
 #include "operate/owners.h"
 #include "society/quorum.h"
 
 #include <internal/choices.h>
+#include <internal/kept.h>
 
 #define CHOICES_SEE "docs/reference/files.md#choices"
 
@@ -28,15 +30,6 @@ static void choices_say(struct doctor_round *r, enum doctor_check check, const c
 static enum doctor_verdict choices_verdict(const struct doctor *d)
 {
     return d->kind == TARGET_AGENT ? DOCTOR_WARNING : DOCTOR_PROBLEM;
-}
-
-static const char *choices_where(struct doctor *d, const struct examined *e,
-                                 const struct examined_committee *c)
-{
-    const struct present_component *own =
-        present_find(&e->node, &c->component.reference.deployment);
-
-    return own != NULL ? mk_arena_printf(&d->arena, "%s", own->file) : "its file";
 }
 
 static void choices_check_access(struct doctor *d, struct doctor_round *r, const char *name,
@@ -108,7 +101,7 @@ static void choices_check_trust(struct doctor *d, struct doctor_round *r, const 
         return;
     }
     doctor_note(d, DOCTOR_LIARS, choices_verdict(d), choices_trust_advice(d, &t, where),
-                "%s: %s, and other settings would tolerate more liars", name, mk_buf_text(&text));
+                "%s: %s, and other settings would tolerate more", name, mk_buf_text(&text));
     mk_buf_done(&text);
 }
 
@@ -117,7 +110,9 @@ void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct
 {
     const struct component *x = &c->component;
     const char *name = mk_arena_str(&d->arena, x->reference.label).p;
-    const char *where = choices_where(d, e, c);
+    const struct present_component *own = present_find(&e->node, &x->reference.deployment);
+    const char *where = own != NULL ? own->file : "its file";
+    struct mk_buf kept = {0};
 
     if (c->has_successor || health_is_retired(h))
         return;
@@ -129,6 +124,16 @@ void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct
         choices_check_access(d, r, name, where, &chooser);
     }
     choices_check_trust(d, r, name, where, h, x);
+    if (own != NULL)
+        mk_buf_put_str(&kept, node_journals_describe(&e->node, own, &d->arena));
+    else if (x->organism != NULL)
+        mk_buf_put_str(&kept, coa_kept_by_file(x->organism, &d->arena));
+    else if (x->is_module)
+        mk_buf_put_str(&kept, coa_kept_by_module(
+                                  coa_service_of(coa_services, mk_str_of(coa_module_name(x->kind))),
+                                  &c->agent->file.modules[x->kind], &d->arena));
+    if (kept.n > 0)
+        choices_say(r, DOCTOR_KEEPS, name, &kept);
 }
 
 void doctor_note_choices(struct doctor *d, struct doctor_round *r)

@@ -4,6 +4,8 @@
 #include "known_services.h"
 #include "project.h"
 
+#include <internal/choices.h>
+#include <internal/cleanup.h>
 #include <internal/code_key.h>
 #include <internal/node_program.h>
 
@@ -67,6 +69,9 @@ int host_additions_offer(const struct proposal_site *s, const struct coa_compone
             reterr, MK_ENOTFOUND,
             "the node lacks its program; get that from its author, and if you trust it, agree with "
             "--program for it and for each script that the node runs now");
+    MK_TRY(coa_choices_check_new((const struct coa_chooser[]){coa_chooser_of_organism(f)},
+                                 f->config.name,
+                                 proposal_site_present(s)->generations.node.listen.p, reterr));
     if (adopts && additions_check_present(s->config, reterr) != 0)
         return MK_ENOTSUP;
     s->additions->adopts_program |= adopts;

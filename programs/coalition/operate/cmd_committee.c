@@ -106,7 +106,7 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          .given = &trust},
         {"quorum", 0, "Q",
          "With --trust: how many must sign, `two-thirds` or `majority` (default: two-thirds where "
-         "that tolerates more liars)",
+         "that tolerates more dishonest members)",
          .text = &quorum},
         {"force", 0, NULL,
          "With trust = \"majority\", change the roster through your own member; a quorum of owners "

@@ -224,7 +224,9 @@ static int draft_admit_all(struct drafting *x, const char *table, const char *na
             rv = coa_text_remove_row(&x->text, "acl", i, &x->fault);
     }
     json_decref(root);
-    return rv != 0 ? rv : draft_set(x, table, "acl", "[]");
+    if (rv == 0)
+        rv = draft_set(x, table, "acl", "[]");
+    return rv != 0 ? rv : draft_set(x, table, "public", "\"write\"");
 }
 
 int draft_edit_writers(struct drafting *x, const char *table, const char *name)

@@ -1,0 +1,45 @@
+/* choices.c - refuses a rotation whose new file opens or weakens a component by an omission. What
+ * the old file omitted may stay omitted, so that a stored committee can still change a setting. */
+#include "rotation/internal.h"
+
+#include <internal/choices.h>
+
+static int choices_check_trust(const struct coa_chooser *c, struct mk_fault *reterr)
+{
+    const struct mk_tolerance t = mk_tolerance_of(c->notes->trust.rule, c->notes->committee.n);
+
+    return coa_choices_check_trust(&c->notes->choices, &t, reterr);
+}
+
+/* p may be NULL. False: its own file is not at hand. */
+static bool choices_chooser_of(struct coa_chooser *ret, const struct coa_part *p)
+{
+    if (p == NULL || (!p->component.is_module && p->component.organism == NULL))
+        return false;
+    *ret = p->component.is_module ? coa_chooser_of_module(p->file, p->component.kind)
+                                  : coa_chooser_of_organism(p->component.organism);
+    return true;
+}
+
+int rotation_check_choices(struct rotation *r)
+{
+    static int (*const checks[])(const struct coa_chooser *, struct mk_fault *) = {
+        choices_check_trust, coa_choices_check_writers, coa_choices_check_readers,
+        coa_choices_check_content};
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        struct coa_chooser old, new;
+        const bool has_old = choices_chooser_of(&old, m->change.before);
+        struct mk_fault why;
+
+        if (!m->starts || !choices_chooser_of(&new, m->change.after))
+            continue;
+        for (size_t i = 0; i < (coa_choices_are_local(&new, NULL) ? 1 : MK_COUNT(checks)); i++) {
+            if (checks[i](&new, &why) != 0 && (!has_old || checks[i](&old, NULL) == 0))
+                return mk_fault_from(r->fault, MK_EINVALID, &why,
+                                     "nothing was changed, because of the new %s: %s",
+                                     m->change.after->ref.role.p, why.text);
+        }
+    }
+    return 0;
+}
