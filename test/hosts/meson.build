@@ -17,10 +17,6 @@ test('host_configure', python, args: [files('test_configure.py'), coalition_exe]
 if python_loads_library
   test('host_start', python, args: [apart, files('live_start.py'), coalition_exe], depends: mosaik_ffi,
        env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 600)
-  foreach group : ['own', 'services']
-    test('starts_' + group, python, args: [apart, files('live_starts.py'), coalition_exe, group], depends: mosaik_ffi,
-         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 600)
-  endforeach
 endif
 test('host_code', python, args: [apart, files('live_code.py'), coalition_exe], depends: mosaik_ffi,
      env: python_env + hosts_env, protocol: 'tap', suite: 'live', timeout: 900)

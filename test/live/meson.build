@@ -105,6 +105,10 @@ endforeach
 test('live_slow_host', python, args: [apart, files('../dishonest/live_slow_host.py'), coalition_exe, dishonest_exe, fault_disk],
      protocol: 'tap', suite: 'live', timeout: 600)
 if python_loads_library
+  foreach group : ['own', 'services']
+    test('live_starts_' + group, python, args: [apart, files('live_starts.py'), coalition_exe, group], depends: mosaik_ffi,
+         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 600)
+  endforeach
   test('live_poll_module', python,
        args: [apart, files('live_poll_module.py'), coalition_exe, meson.project_build_root(),
               get_option('b_sanitize')] + cc.cmd_array(),

@@ -14,10 +14,12 @@ from pathlib import Path
 import coalition
 import frame
 from hosts_bed import MAP, ask, must
+from market_bed import Practice
 from program import PROGRAM, ROOT, Up, run
 from tap import PATIENCE, free_port, until
 
-NOT_ADMITTED = {'not_admitted', 'not_writer', 'not_enrolled'}
+NOT_ADMITTED = {'no_ticket', 'not_listed', 'not_writer'}
+NOT_UNDERSTOOD = {'bad_arguments', 'invalid', 'refused', 'unsupported'}
 CLOSED = 'only the listed keys, and the hosts', 'only the listed keys'
 OPEN = 'anybody', 'anybody'
 TICKETS = ('only keys with a ticket, and the hosts',) * 2
@@ -61,7 +63,7 @@ def is_admitted(send, file, component, key=None):
         try:
             send(agent.bind_file(file, component), b'', PATIENCE)
         except coalition.MosaikError as error:
-            assert error.cause not in ('timed_out', 'unreachable'), error
+            assert error.cause in NOT_ADMITTED | NOT_UNDERSTOOD, (error.cause, error)
             return error.cause not in NOT_ADMITTED
     return True
 
@@ -157,12 +159,12 @@ def _():
 @way('own', 'new organism')
 def _():
     """the project's template is closed on real hosts, which keep its history"""
-    must('new', 'organism', 'tally', '--lang', 'python')
-    script = str(next(p for p in Path('tally').glob('*.py') if not p.name.startswith('test')))
+    must('new', 'organism', 'pledges', '--lang', 'python')
+    script = str(next(p for p in Path('pledges').glob('*.py') if not p.name.startswith('test')))
     hosts = contacts(3)
-    must('compose', 'organism', 'tally', './tally', '--key', 'operator.key', '--hosts', *hosts.values(), '-o', 'tally.toml')
-    write = caller('site', 'tally', 'add', '{"name": "ann", "amount": 1}')
-    assert 'journal' in hosted('tally.toml', hosts, write, '0 of 3 hosts may lie, and 1 may be down', '--program', script)['keeps']
+    must('compose', 'organism', 'pledges', './pledges', '--key', 'operator.key', '--hosts', *hosts.values(), '-o', 'pledges.toml')
+    write = caller('site', 'pledges', 'add', '{"name": "ann", "amount": 1}')
+    assert 'journal' in hosted('pledges.toml', hosts, write, '0 of 3 hosts may lie, and 1 may be down', '--program', script)['keeps']
 
 
 def society(folder):
@@ -203,10 +205,12 @@ def services(file):
             meets_stranger(up.file, name, lines)
         for name, lines in all_lines.items():
             if may_be_down(lines):
-                paused = next(m for m in up.members if re.search(rf'(^|\.){re.escape(name)}-1$', m))
+                roster = ask('committee', up.file, '--component', name)['roster']
+                paused = next(m for m, started in up.members.items() if started['peer'] in roster)
                 up.signal(paused, signal.SIGSTOP)
                 assert is_admitted(coalition.Bond.execute, up.file, name, f'{up.dir}/{paused}/node.key'), (name, lines)
                 assert lines['writes'].endswith(('anybody', 'hosts')), lines
+                up.signal(paused, signal.SIGCONT)
         return {name.rpartition('.')[2]: (lines['reads'] == 'anybody', lines['writes'] == 'anybody') for name, lines in all_lines.items()}
 
 
@@ -241,11 +245,9 @@ def _():
 @way('services', 'searcher new')
 def _():
     """a bot is as doctor states"""
-    must('lattice', 'new', 'dev', *CHAIN, '-o', 'dev')
-    must('account', 'new', 'me.account')
-    must('searcher', 'new', 'dev/lattice.toml', '--rpc', 'http://127.0.0.1:1', '--account', 'me.account', '--wrapped', '0x' + '33' * 20,
-         '--contract', '0x' + '44' * 20, '-o', 'bot')
-    services('bot/searcher.toml')
+    with Practice() as market:
+        market.open()
+        services(market.new('bot').file)
 
 
 @way('services', 'agent new')
