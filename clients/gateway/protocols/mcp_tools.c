@@ -190,9 +190,10 @@ static void tools_done(struct door_request *r, const struct door_answer *a)
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
     const json_t *error = json_object_get(a->value, "error");
 
-    /* A model may never see a protocol error, and so could not tell its owner how to approve. */
-    if (x->modern && web_is(error, "code", "consent") && !tools_can_ask(x) &&
-        !tools_names_call(x) && !web_has(x->params, "requestState"))
+    /* A model may never see a protocol error, and so could not tell its owner how to approve.
+     * Without `approval` nothing waits for a person: the owner may have dropped the change. */
+    if (x->modern && web_has(error, "approval") && !tools_can_ask(x) && !tools_names_call(x) &&
+        !web_has(x->params, "requestState"))
         tools_refuse_modern(x, error);
     else if (a->question != NULL && x->modern)
         tools_ask_modern(x, a->question);
