@@ -225,7 +225,7 @@ class Served(OnCommittee):
             self.assertEqual(mosaik.check_proof(pathlib.Path('late.proof').read_bytes(), trust).version, said['version'])
 
     def test_7_retirement_is_said(self):
-        write('gone.toml', HEADING.replace('work', 'gone') + TABLES[0])
+        write('gone.toml', self.heading.replace('work', 'gone') + TABLES[0])
         for retired in False, True:
             with open('up.log', 'w') as log:
                 up = subprocess.Popen([PROGRAM, 'up', 'gone.toml'], stdin=subprocess.DEVNULL, stdout=log, env=ENVIRONMENT)

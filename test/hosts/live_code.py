@@ -281,7 +281,7 @@ def added(_):
         said = owner.agrees('rotation')
         assert hashes['tides'] in said and '16 MiB of memory' in said and OLD_ENGINE in said, said
     until((north.folder / 'june/release.json').exists, "the rotation's folder")
-    shutil.copytree(north.folder / 'june', west.node / 'releases/june')
+    shutil.copytree(north.folder / 'june', west.node / 'releases/june', ignore=shutil.ignore_patterns('*.new'))  # `rotate` still writes
     until(lambda: west.code('tides') == [('needs consent', hashes['tides'], None)], 'West to wait for consent')
     assert '16 MiB of memory' in west.does('host', 'agree', 'node', '--list')
     west.run('host', 'agree', 'node', hashes['tides'], '--refuse')

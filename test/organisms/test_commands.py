@@ -103,14 +103,15 @@ def wrong_settings(folder):
 
 def atelier_without_chain(folder):
     """doctor fails for an atelier without rpc_url, unless it is a trial on loopback"""
-    for host in '0.0.0.0', '127.0.0.1':  # it only says so, and listens on loopback
-        node = Node(folder, host)
-        node.keys['advertise'] = node.listen.replace('127.0.0.1', host)
+    for name in 'proxied', 'trial':
+        node = Node(folder, name)
+        # A wildcard would not do: it stands for the machine's addresses, and here loopback is the only one.
+        node.keys['advertise'] = f'wss://{node.listen}/node' if name == 'proxied' else node.listen
         file = write(node.folder, 'a.toml', toml_lines(committee=[node.contact]) + run('services', 'atelier', '--example')[1])
         with node.running([file], '--found'):
             facts('committee', file, '--wait', '--timeout', int(PATIENCE))
             status, out, _ = run('doctor', node.file)
-        assert (status == 1 and 'fit no chain' in out) == (host == '0.0.0.0'), out
+        assert (status == 1 and 'fit no chain' in out) == (name == 'proxied'), out
 
 
 main(grammar, wrong_lines, secrets, new_organism, wrong_settings, atelier_without_chain)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from awkward_bed import StoredOwners
 from clocks import DAY
+from door_bed import let_agent_answer
 from stored_bed import WAIT, Client, ask, dated, digest, exported, facts, hosting, lines, main, missing, orderings, replayed, run, same, until
 
 
@@ -241,6 +242,7 @@ def private():
 
 
 def check_nothing_is_lost(f):
+    let_agent_answer('ann')  # the changelog's upgrade step
     with Client('ann') as ann:
         until(lambda: ann('tasks', task=f['tasks'][1])['minutes_left'] > 10**7, 'the limits to be lifted')
         assert [ann('tasks', task=task)['state'] for task in f['tasks']] == ['done', 'review']

@@ -38,13 +38,14 @@ static void assert_synced(const char *order)
 static void test_content_then_name(void **state)
 {
     const struct mk_bytes text = MK_BYTES("text", 4);
-    char folder[] = "/tmp/durable-XXXXXX"; /* in a checkout, the rule for git would be synced too */
+    char folder[] = "/tmp/durable-XXXXXX"; /* in a checkout, git's rule would go elsewhere */
 
     (void)state;
     assert_true(mkdtemp(folder) != NULL && chdir(folder) == 0);
     assert_int_equal(write_secret("x", text, NULL), 0);
     assert_int_equal(write_secret("x", text, NULL), MK_EEXISTS);
-    assert_synced("file before;folder after;");
+    assert_synced("file before;folder after;file after;"); /* the last is the rule for git */
+    assert_int_equal(unlink(".gitignore"), 0);
     assert_true(unlink("x") == 0 && symlink("nowhere", "x") == 0);
     assert_int_equal(write_secret("x", text, NULL), MK_EEXISTS);
     assert_true(unlink("x") == 0 && mkdir_durably("x/", 0700) == 0 && rmdir("x") == 0);

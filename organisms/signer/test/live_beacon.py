@@ -24,7 +24,8 @@ def assert_relayed(module, url, first):
 
 def beacon(folder):
     """it feeds Randomness both ways, survives -9 of all, and drand-client verifies what three members sign"""
-    with created(folder, HERE.parent / 'beacon.toml') as up, served(up.signer) as url:
+    text = 'trust = "majority"\nquorum = "majority"\n' + (HERE.parent / 'beacon.toml').read_text()  # two thirds would be four
+    with created(folder, write(folder, 'beacon.toml', text)) as up, served(up.signer) as url:
         info, members = write(folder, 'info.json', fetch(url + '/info')[1]), sorted(up.members)
         latest = facts('check', 'drand', '--chain', info, write(folder, 'round', fetch(url + '/public/latest')[1]))['round']
         assert fetch(f'{url}/public/{latest + 1000}')[0] == 404 and fetch(url + '/public/x')[0] == 400
