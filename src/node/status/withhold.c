@@ -33,6 +33,7 @@ static const char *const withhold_public[] = {
     ".components.conflicts",
     ".components.course",
     ".components.deployment",
+    ".components.driver.legacy", /* a retired signer's public record, which `signer carry` reads */
     ".components.first_roster",
     ".components.leader",
     ".components.members",
