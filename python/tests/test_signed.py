@@ -23,5 +23,5 @@ class Signed(test_transactions.Transactions):
 
     def test_a_file_without_the_key_is_told_what_to_do(self):
         served = pathlib.Path('coalition-work/work.toml').read_text()
-        plain = write('plain.toml', re.sub(r'(?m)^(trust|operator) = .*\n', '', served))
+        plain = write('plain.toml', re.sub(r'(?m)^(trust|quorum|operator) = .*\n', '', served))
         self.assertIn('add its `trust` line', run('put', plain, '--map', 'notes', 'k', 'v', *WAIT, status=1))

@@ -98,10 +98,11 @@ static void make_keys(struct mk_key *ret, size_t n, uint8_t seed)
 
 /* Release 0.6.0 has protocol 7 and lacks these revisions, so they cannot be baselines. */
 static const struct {
-    const char *machine; /* a part of its name */
+    const char *machine; /* the end of its name */
     uint16_t revision;
-} later_revisions[] = {{"signer", 3}, {"zipnet", 2},    {"atlas", 4},
-                       {"board", 8},  {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
+} later_revisions[] = {
+    {"signer", 3}, {"zipnet", 2}, {"atlas", 4},     {"board", 7},
+    {"board", 8},  {"market", 2}, {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
 
 static void state_if_later(const struct mk_machine *m)
 {
@@ -110,7 +111,9 @@ static void state_if_later(const struct mk_machine *m)
     const struct mk_claim knows = {mk_claim_Knows, .u.knows = {mk_state_level(t.s), {&next, 1}}};
 
     for (size_t k = 0; k < MK_COUNT(later_revisions); k++) {
-        if (strstr(m->ops->name, later_revisions[k].machine) == NULL ||
+        const char *end = strstr(m->ops->name, later_revisions[k].machine);
+
+        if (end == NULL || strcmp(end, later_revisions[k].machine) != 0 ||
             next.revision != later_revisions[k].revision)
             continue;
         assert_true(m->ops->baseline < next.revision);
