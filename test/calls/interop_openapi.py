@@ -69,7 +69,7 @@ def started(log: Path, *words: str, env: dict[str, str] | None = None) -> Iterat
 def gateway() -> Iterator[dict[str, str]]:
     """A gateway for `site` with a new key, as the environment of the manual's programs."""
     log = Path(tempfile.mkdtemp(dir='.'), 'out')
-    with started(log, PROGRAM, 'gateway', 'site', '--allow-commands', '--listen', '127.0.0.1:0', '--dir', f'{log.parent}/state', '--json'):
+    with started(log, PROGRAM, 'gateway', 'site', '--listen', '127.0.0.1:0', '--dir', f'{log.parent}/state', '--json'):
         until(lambda: '\n' in log.read_text(), 'the gateway')
         facts = json.loads(log.read_text().splitlines()[0])
         yield os.environ | {'GATEWAY': facts['url'], 'TOKEN': Path(facts['token_file']).read_text().strip()}

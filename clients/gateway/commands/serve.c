@@ -1,16 +1,13 @@
 /* serve.c - `coalition gateway`: HTTP from a handshake alone.
  *
- * Its directory is an ordinary agent's, with a mandate that allows the handshake's queries, and
- * asks the owner before its commands. That file begins with the hash of its rest, so one that a
- * person wrote or edited is never replaced. */
+ * Its directory is an ordinary agent's, with a mandate that allows the handshake's calls. That file
+ * begins with the hash of its rest, so one that a person wrote or edited is never replaced. */
 #include "gateway/commands/serve.h"
 #include "gateway/directory/home.h"
-#include "gateway/directory/mandate.h"
 #include "gateway/protocols/rpc.h"
 #include "gateway/tools/organism_call.h"
 #include "toml_out.h"
 
-#include <internal/cleanup.h>
 #include <internal/escape.h>
 #include <internal/interfaces.h>
 #include <mosaik/files.h>
@@ -18,7 +15,6 @@
 #include <string.h>
 
 #define SERVE_NAME_BYTES 8u
-#define SERVE_RATE "1000000/m"
 
 /* --- the directory ---------------------------------------------------------------------------- */
 
@@ -30,28 +26,8 @@ static const char *serve_mandate_heading(struct mk_str rest, struct mk_arena *a)
                            MK_HEX(&hash));
 }
 
-/* A command that needed no approval keeps that right, also once a revision has added arguments. */
-static bool serve_was_allowed(struct door *d, const json_t *entries, const char *role,
-                              const struct coa_call *call, struct mk_arena *a)
+static const char *serve_mandate(const struct door *d, struct mk_arena *a)
 {
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        const json_t *entry = json_array_get(entries, i);
-        const struct coa_call *pinned;
-
-        if (!web_is(entry, "role", role) || !web_is(entry, "name", call->name) ||
-            !web_is(entry, "rate", SERVE_RATE))
-            continue;
-        pinned = door_call_of_entry(d, entry, a);
-        return pinned != NULL && !pinned->is_query;
-    }
-    return false;
-}
-
-/* `earlier` is the mandate that it replaces, or NULL. */
-static const char *serve_mandate(struct door *d, const json_t *earlier, bool allows_commands,
-                                 struct mk_arena *a)
-{
-    const json_t *entries = json_object_get(earlier, "calls");
     struct mk_buf text = {0};
     struct mk_str rest;
 
@@ -60,47 +36,34 @@ static const char *serve_mandate(struct door *d, const json_t *earlier, bool all
 
         for (size_t i = 0; k != d->home.component && i < calls.n; i++) {
             const struct mk_id pin = coa_call_pin(&calls.v[i], &k->reference.stable_id);
-            const bool asks = !calls.v[i].is_query && !allows_commands &&
-                              !serve_was_allowed(d, entries, k->name, &calls.v[i], a);
 
             coa_toml_put(&text,
-                         "\n[[call]]\nrole = \"%s\"\nname = \"%s\"\nrate = \"%s\"\n"
+                         "\n[[call]]\nrole = \"%s\"\nname = \"%s\"\nrate = \"1000000/m\"\n"
                          "layout = \"%s\"\n",
-                         k->name, calls.v[i].name, asks ? "confirm " SERVE_RATE : SERVE_RATE,
-                         MK_HEX(&pin));
+                         k->name, calls.v[i].name, MK_HEX(&pin));
         }
     }
     rest = mk_arena_keep(a, &text);
     return mk_arena_printf(a, "%s\n%s", serve_mandate_heading(rest, a), rest.p);
 }
 
-static int serve_renew_mandate(struct door *d, struct coa_tool *t, struct mk_fault *reterr)
+static int serve_renew_mandate(struct door *d, struct mk_arena *a, struct mk_fault *reterr)
 {
-    const bool allows_commands = coa_tool_has(t, "--allow-commands");
-    struct mk_bytes file = {0}, wanted;
-    struct mk_str rest, heading;
-    json_t *earlier;
+    const struct mk_bytes wanted = mk_str_bytes(mk_str_of(serve_mandate(d, a)));
+    struct mk_bytes file = {0};
+    const int rv = door_read_file(d, &file, d->home.mandate_path, reterr);
+    struct mk_str rest = mk_bytes_str(file), heading;
 
-    MK_TRY(door_read_file(d, &file, d->home.mandate_path, reterr));
-    rest = mk_bytes_str(file);
+    if (rv != 0 || mk_bytes_eq(file, wanted))
+        return rv;
     heading = mk_str_cut(&rest, '\n');
-    if (!mk_str_is(heading, serve_mandate_heading(rest, &t->arena))) {
-        if (allows_commands)
-            coa_tool_note(
-                t, "--allow-commands changes nothing, since %s was written or edited by hand",
-                d->home.mandate_path);
+    if (!mk_str_is(heading, serve_mandate_heading(rest, a)))
         return 0;
-    }
-    earlier = door_mandate_read(d->home.mandate_path, file, NULL);
-    wanted = mk_str_bytes(mk_str_of(serve_mandate(d, earlier, allows_commands, &t->arena)));
-    json_decref(earlier);
-    return mk_bytes_eq(file, wanted)
-               ? 0
-               : mk_files_store(d->home.mandate_path, 0, 0644, wanted, reterr);
+    return mk_files_store(d->home.mandate_path, 0, 0644, wanted, reterr);
 }
 
 /* An agent's name is its stable id, so each gateway has a random one. */
-static int serve_make_directory(struct door *guest, const char *path, struct mk_arena *a,
+static int serve_make_directory(const struct door *guest, const char *path, struct mk_arena *a,
                                 struct mk_fault *reterr)
 {
     static const char *const speaks[] = {"acts", NULL};
@@ -108,8 +71,7 @@ static int serve_make_directory(struct door *guest, const char *path, struct mk_
                                   .mission = "Serve HTTP.",
                                   .speaks = speaks,
                                   .judges = speaks + 1,
-                                  .mandate =
-                                      serve_mandate(guest, NULL, /* allows_commands= */ false, a),
+                                  .mandate = serve_mandate(guest, a),
                                   .closed = true,
                                   .key = &guest->key};
     uint8_t name[SERVE_NAME_BYTES];
@@ -122,7 +84,7 @@ static int serve_make_directory(struct door *guest, const char *path, struct mk_
 
 /* The files are read first, so that a wrong handshake or key leaves nothing behind. The caller
  * closes *ret, also after a failure. */
-static int serve_open(struct door **ret, const struct door_options *o, struct coa_tool *t,
+static int serve_open(struct door **ret, const struct door_options *o, struct mk_arena *a,
                       struct mk_fault *reterr)
 {
     const struct door_options files = {o->file, .expect = o->expect, .key = o->key,
@@ -131,7 +93,7 @@ static int serve_open(struct door **ret, const struct door_options *o, struct co
     int rv = door_open(&guest, &files, reterr);
 
     if (rv == 0 && door_home_check(o->home, NULL) != 0)
-        rv = serve_make_directory(guest, o->home, &t->arena, reterr);
+        rv = serve_make_directory(guest, o->home, a, reterr);
     if (rv == 0)
         rv = door_open(ret, o, reterr);
     if (rv == MK_EINUSE)
@@ -143,7 +105,7 @@ static int serve_open(struct door **ret, const struct door_options *o, struct co
         rv = mk_fault(reterr, MK_EINVALID, "%s has another key than --key; pass a new --dir",
                       o->home);
     if (rv == 0)
-        rv = serve_renew_mandate(*ret, t, reterr);
+        rv = serve_renew_mandate(*ret, a, reterr);
     door_close(guest);
     return rv;
 }
@@ -177,19 +139,8 @@ static const char *serve_example(const struct door *d, const char *url, const ch
     return mk_arena_keep(a, &line).p;
 }
 
-static bool serve_asks_owner(struct door *d)
-{
-    json_t *mandate = door_mandate(d, NULL);
-    const json_t *entries = json_object_get(mandate, "calls");
-    bool asks = false;
-
-    for (size_t i = 0; i < json_array_size(entries); i++)
-        asks |= web_is(json_array_get(entries, i), "rate", "confirm " SERVE_RATE);
-    json_decref(mandate);
-    return asks;
-}
-
-static void serve_announce(struct coa_tool *t, struct door *d, const char *url, const char *token)
+static void serve_announce(struct coa_tool *t, const struct door *d, const char *url,
+                           const char *token)
 {
     const char *example = serve_example(d, url, token, &t->arena);
 
@@ -200,11 +151,6 @@ static void serve_announce(struct coa_tool *t, struct door *d, const char *url, 
     }
     coa_tool_print(t, "listening on %s; /openapi.json lists the routes", url);
     coa_tool_print(t, "commands are signed with the key %s", MK_HEX(&d->key.peer));
-    if (serve_asks_owner(d))
-        coa_tool_print(t,
-                       "a command waits for `coalition agent approve`, unless you give "
-                       "--allow-commands or allow it in %s",
-                       d->home.mandate_path);
     coa_tool_print(t, "try:");
     coa_tool_print(t, "  %s", example);
 }
@@ -215,7 +161,7 @@ int door_command_serve(struct coa_tool *t, struct door_options o)
     const char *token = NULL;
     struct door *d = NULL;
     struct mk_fault fault;
-    const int rv = serve_open(&d, &o, t, &fault);
+    const int rv = serve_open(&d, &o, &t->arena, &fault);
     int status = coa_tool_fail(t, rv, &fault);
 
     if (rv == 0) {

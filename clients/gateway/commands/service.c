@@ -442,8 +442,6 @@ static const char *const gateway_help[] = {
     HELP_EXPECT_ANY,
     "--listen: The loopback address (default: 127.0.0.1:7790)",
     "--token: The file with the bearer token; created if it is missing (default: DIR/token)",
-    "--allow-commands: Let the token send each of the present commands without your approval, from "
-    "now on",
     "--call-tools: At /mcp, offer each call as a tool of its own",
     HELP_URL ", through a proxy",
     "--origin: Also let web pages of this origin call the gateway",
@@ -510,7 +508,7 @@ static const struct coa_command commands[] = {
      mcp_help, true},
     {"gateway",
      "COALITION [--dir DIR] [--key FILE] [--expect HEX] [--listen ADDR] [--token FILE] "
-     "[--allow-commands] [--call-tools] [--url URL] [--origin URL...] " USAGE_REACH,
+     "[--call-tools] [--url URL] [--origin URL...] " USAGE_REACH,
      "Serve a coalition's calls, maps and streams as plain HTTP.\n"
      "It runs on your machine, verifies what it reads, and signs commands with its key.",
      "url, token_file, peer, example", service_gateway, gateway_help, true},

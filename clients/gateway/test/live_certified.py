@@ -74,7 +74,7 @@ def they_start(h: Hosts) -> None:
 def forgeries_over_http(_: Hosts) -> None:
     """HTTP never gives a forged answer or a forged refusal"""
     def ask(query: str) -> None:
-        with Gateway(*g.words, '--dir', 'other', allows_commands=False) as fresh:
+        with Gateway(*g.words, '--dir', 'other') as fresh:
             status, body = fresh.ask(f'{BANK}/calls/{query}', b'')
             truth = {'balance': {'answer': str(EACH)}, 'audit': {'answer': 'in order'}, 'loan': {'words': 'no credit'}}[query] | CERTIFIED
             assert status == (422 if query == 'loan' else 200) and truth.items() <= (fresh.error or body).items(), (body, fresh.error)

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from hosts_bed import fix_writers, on_terminal
+from hosts_bed import fix_writers
 from live_bed import ROOT, checked, run
 from program import Up
 from routes_bed import Gateway, Watch
@@ -166,23 +166,6 @@ def a_mandate_binds_the_routes() -> None:
     refusal = g.ask('calls/add', ROBIN)
     mandate.write_text(generated, encoding='utf-8')
     assert refusal == (403, 'mandate')
-
-
-def a_first_mandate_asks_before_commands() -> None:
-    def add(gateway: Gateway) -> Any:
-        return gateway.ask('calls/add', b'{"name": "jay"}')
-
-    checked('handshake', 'north', '-o', 'present', *OWN)
-    words = 'present', '--key', 'operator.key', '--dir', 'careful', '--timeout', str(int(PATIENCE))
-    with Gateway(*words, allows_commands=False) as careful:
-        assert add(careful) == (403, 'consent')
-        approval = careful.error['approval']
-        assert careful.call('total', name='jay') == '0'
-        on_terminal('y\n', 'agent', 'approve', 'careful', approval, '--file', 'present')
-        assert careful.call('total', name='jay') == '1'
-    for allows_commands in True, False:  # the right stays, as in a directory of release 0.7.0
-        with Gateway(*words, allows_commands=allows_commands) as careful:
-            assert add(careful)[0] == 200, (allows_commands, careful.error)
 
 
 def an_idempotency_key_acts_once() -> None:
@@ -445,4 +428,4 @@ with running:
           a_write_outside_the_selection_can_be_awaited, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
           the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,
-          the_document_has_limits_and_3_1_has_typed_keys, it_stops_with_open_watches, a_first_mandate_asks_before_commands], go_on=True)
+          the_document_has_limits_and_3_1_has_typed_keys, it_stops_with_open_watches], go_on=True)

@@ -53,8 +53,8 @@ class Watch:
 
 
 class Gateway:
-    def __init__(self, *words: str, allows_commands: bool = True) -> None:
-        self.words = (*words, *['--allow-commands'] * allows_commands)
+    def __init__(self, *words: str) -> None:
+        self.words = words
 
     def __enter__(self) -> 'Gateway':
         self.process = subprocess.Popen([PROGRAM, 'gateway', *self.words, '--listen', '127.0.0.1:0', '--json'],

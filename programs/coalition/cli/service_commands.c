@@ -156,7 +156,6 @@ static struct cli_option option_of(const struct parser *p, const struct coa_comm
         o.help = HELP_EXPECT;
         o.yields = true;
     }
-    o.yields |= strcmp(item->name, "--allow-commands") == 0;
     for (const char *const *line = c->options; line != NULL && *line != NULL; line++) {
         if (strncmp(*line, item->name, n) == 0 && strncmp(*line + n, ": ", 2) == 0)
             o.help = *line + n + 2;

@@ -51,7 +51,6 @@ class HttpDevice(Device):
         port, folder, log = 8000 + self.number, f'gateway{self.number}', f'gateway{self.number}.log'
         key = () if (self.machine.home / folder).exists() else ('--key', self.key)
         self.machine.write(log, b'')
-        self.processes.append(self.machine.start(log, 'gateway', handshake, '--dir', folder, '--allow-commands',
-                                                 '--listen', f'127.0.0.1:{port}', *key))
+        self.processes.append(self.machine.start(log, 'gateway', handshake, '--dir', folder, '--listen', f'127.0.0.1:{port}', *key))
         until(lambda: 'curl' in (self.machine.home / log).read_text(), 'the gateway')
         self.start_program('python3', 'bank_user.py', port, folder)

@@ -87,7 +87,10 @@ def poll():
 def integrate():
     """shell, Python, HTTP and MCP: a handshake's clients"""
     need('curl')
-    run('integrate', 'mcp.md')
+    with example('integrate') as (here, follow):
+        page = here.parent / 'mcp.md'  # the upgrade step: a suggested mandate asks before commands
+        page.write_text(page.read_text(encoding='utf-8').replace('--mandate 60/h', '--mandate 60/h --allow-commands'), encoding='utf-8')
+        follow('page.md', 'mcp.md')
 
 
 def reference():
