@@ -15,7 +15,7 @@ import tempfile
 import threading
 
 from live_bed import PROGRAM, ROOT, ask, run
-from service_bed import PYTHON_ENV, Running
+from service_bed import ALL, PYTHON_ENV, Running
 from tap import PATIENCE, play, until
 
 import mosaik
@@ -73,7 +73,7 @@ class Bed:
         text = (EXAMPLES / 'society.toml').read_text()
         text += f'[[organism]]\nrole = "insider"\nstable_id = "{self.member["stable_id"]}"\n'
         board = pathlib.Path(ROOT, 'organisms/board/example.toml').read_text()
-        files = [self.write('weather.toml', (EXAMPLES / 'prophet/weather.toml').read_text() + MORE_SURFACES),
+        files = [self.write('weather.toml', ALL + (EXAMPLES / 'prophet/weather.toml').read_text() + MORE_SURFACES),
                  self.write('board.toml', board.replace('"5s"', '"15s"')),  # a lease outlasts a door's restarts
                  *(f'{ROOT}/organisms/{name}/example.toml' for name in ('market', 'price-feed'))]
         self.up = Running(folder, self.write('society.toml', text), *(f'--with={file}' for file in files),

@@ -22,13 +22,13 @@
 #define MK_AUTO_VEC(T, name) MK_AUTO(mk_vec_done) MK_VEC(T) name = {}
 
 /** Appends a copy of an item, which may be one of the same vector. */
-#define MK_VEC_PUSH(vec, ...)                                                 \
-    do {                                                                      \
-        typeof(*(vec)->v) mk_pushed_ = (__VA_ARGS__);                         \
-                                                                              \
-        if ((vec)->n == (vec)->cap)                                           \
-            (vec)->v = mk_vec_grow((vec)->v, &(vec)->cap, sizeof mk_pushed_); \
-        (vec)->v[(vec)->n++] = mk_pushed_;                                    \
+#define MK_VEC_PUSH(vec, ...)                                                          \
+    do {                                                                               \
+        typeof(*(vec)->v) mk_pushed_ = (__VA_ARGS__);                                  \
+                                                                                       \
+        if ((vec)->n == (vec)->cap)                                                    \
+            (vec)->v = mk_vec_grow((vec)->v, &(vec)->cap, sizeof(typeof(mk_pushed_))); \
+        (vec)->v[(vec)->n++] = mk_pushed_;                                             \
     } while (0)
 
 /** A copy of the items, lent from an arena. */

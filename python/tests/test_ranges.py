@@ -28,7 +28,7 @@ def keys(name, *options):
 
 class Ranges(served.OnCommittee):
     """The cases run in the order of their names."""
-    heading = served.HEADING + TABLES
+    heading = served.OnCommittee.heading + TABLES
 
     @classmethod
     def setUpClass(cls):

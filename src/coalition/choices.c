@@ -171,7 +171,9 @@ bool coa_choices_are_local(const struct coa_chooser *c, const char *listen)
 
 int coa_choices_check_writers(const struct coa_chooser *c, struct mk_fault *reterr)
 {
-    if (choices_admit_anybody(c->acl) && c->notes->choices.open != COA_PUBLIC_WRITE)
+    if (c->notes->choices.open == COA_PUBLIC_WRITE)
+        return 0;
+    if (choices_admit_anybody(c->acl))
         return mk_fault(reterr, MK_EINVALID,
                         "anybody could %s; name those who may in `acl`, or state public = "
                         "\"write\"",

@@ -9,6 +9,7 @@
 #include "target.h"
 
 #include <internal/libc.h>
+#include <mosaik/display.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>

@@ -4,6 +4,8 @@
 
 #include "rotate_draft.h"
 
+#include <coalition/bind.h>
+
 struct drafting {
     struct rotate_draft *d;
     const struct rotation_options *o;

@@ -12,6 +12,7 @@
 
 #include "supervisor/supervisor.h"
 
+#include <internal/assert.h>
 #include <internal/cleanup.h>
 #include <internal/libc.h>
 #include <internal/node_program.h>
@@ -202,6 +203,7 @@ static int own_copy(const char **io_words, const char *config, struct mk_arena *
             io_words[i] += strlen(dir) + 1;
         } else if (i >= first) {
             MK_TRY(own_gather(&parts[i], python, io_words[i], &a));
+            MK_ASSERT(parts[i].files != NULL);
             io_words[i] = mk_arena_printf(kept, "%s/%s", parts[i].folder, parts[i].files[0].name);
         }
         located[i] = project_locate(&a, config, io_words[i]);
