@@ -132,8 +132,8 @@ def outputs_spare_secrets(folder):
     write(folder, 'coupon', bytes(range(32)), 0o600)
     write(folder, 'login.json', '{"private_key": "-----BEGIN PRIVATE KEY-----"}', 0o600)
     write(folder, 'keystore.json', '{"crypto": {"kdf": {}, "cipher": {}}}', 0o600)
-    secrets = files_in(folder)
-    assert len(secrets) == 8  # with the .gitignore that lists the first two
+    secrets = {path: content for path, content in files_in(folder).items() if path.name != '.gitignore'}
+    assert len(secrets) == 7
     with up(folder, board) as (directory, _):
         show = ['board', 'show', directory, '--task', facts('board', 'post', directory, '--body', 'work')['task'], '-o']
         for path, content in secrets.items():
