@@ -8,6 +8,8 @@
 
 #include <coalition/report.h>
 #include <internal/access.h>
+#include <internal/choices.h>
+#include <internal/cleanup.h>
 #include <internal/code_key.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -258,6 +260,29 @@ static void explain_acl(struct explaining *x, const struct mk_acl_composition *o
     explain_clauses(x, "its ACL loses", old, new);
 }
 
+static struct coa_chooser explain_chooser_of(const struct coa_part *p)
+{
+    return p->component.organism != NULL
+               ? coa_chooser_of_organism(p->component.organism)
+               : (struct coa_chooser){p->notes, p->component.reference.acl};
+}
+
+/* The names of clauses do not tell an owner that the data becomes public. old may be NULL. */
+static void explain_access(struct explaining *x, const char *who,
+                           void (*put)(struct mk_buf *, const struct coa_chooser *),
+                           const struct coa_part *old, const struct coa_part *new)
+{
+    MK_AUTO_BUF(was);
+    MK_AUTO_BUF(is);
+
+    if (old == NULL || old->component.reference.acl == NULL || new->component.reference.acl == NULL)
+        return;
+    put(&was, (const struct coa_chooser[]){explain_chooser_of(old)});
+    put(&is, (const struct coa_chooser[]){explain_chooser_of(new)});
+    if (!mk_bytes_eq(mk_buf_bytes(&was), mk_buf_bytes(&is)))
+        mk_buf_printf(x->out, "  %s CHANGES to: %s\n", who, mk_buf_text(&is));
+}
+
 /* These rosters are part of no id, and `diff` does not compare them. */
 static void explain_issuers(struct explaining *x, const struct coa_foreign_issuers *old,
                             const struct coa_foreign_issuers *new)
@@ -419,6 +444,8 @@ static void explain_successor(struct explaining *x, const struct coa_part *old,
         explain_content(x, new, was != NULL);
     explain_retention(x, old, new);
     explain_acl(x, old != NULL ? old->component.reference.acl : NULL, new->component.reference.acl);
+    explain_access(x, "who reads", coa_choices_put_readers, old, new);
+    explain_access(x, "who writes", coa_choices_put_writers, old, new);
     if (is != NULL)
         explain_issuers(x, was != NULL ? &was->foreign : &none, &is->foreign);
 }

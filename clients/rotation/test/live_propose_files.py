@@ -51,7 +51,7 @@ def warnings(h):
          (f', "{h.hosts[2].address}"', ''))
     proposal = propose('rotate', 'log.toml', 'closed.toml', '--propose', '--empty', '--key', 'operator.key', '-o', 'closed')
     shown = checked('host', 'agree', str(h.hosts[0].folder), proposal, '--list')
-    assert 'its data is LOST' in shown and 'NO LONGER a host' in shown and 'its ACL gains' in shown, shown
+    assert 'its data is LOST' in shown and 'NO LONGER a host' in shown and 'its ACL gains' in shown and 'who writes CHANGES to: only' in shown, shown
 
 
 def swapped_member(h):

@@ -114,8 +114,6 @@ void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct
     const char *where = own != NULL ? own->file : "its file";
     struct mk_buf kept = {0};
 
-    if (c->has_successor || health_is_retired(h))
-        return;
     if (x->is_module || x->organism != NULL) {
         const struct coa_chooser chooser = x->is_module
                                                ? coa_chooser_of_module(&c->agent->file, x->kind)

@@ -220,7 +220,7 @@ static bool committees_is_freed(const struct health *h, const struct mk_id *depl
     return 2 * n > h->n;
 }
 
-void doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
+bool doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
                             const struct examined_committee *c)
 {
     const struct mk_health *v = &h->verdict;
@@ -273,4 +273,5 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
         committees_check_component(d, committees_credible_report(d, h));
     }
     json_decref(conflict);
+    return !retired;
 }

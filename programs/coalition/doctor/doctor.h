@@ -97,7 +97,8 @@ struct doctor_round {
 
 struct examined_committee;
 struct health;
-void doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
+/** False: it is retired, so its file no longer says who is admitted. */
+bool doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
                             const struct examined_committee *c);
 void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
                            struct mk_peer_status *node);

@@ -393,8 +393,8 @@ static void network_survey(struct doctor *d, struct doctor_round *r)
 
         examined_health(&h, &e, survey, i);
         network_note_members(r, &h, e.v[i].has_successor && health_is_retired(&h));
-        doctor_check_committee(d, r, &h, &e.v[i]);
-        doctor_check_choices(d, r, &h, &e, &e.v[i]);
+        if (doctor_check_committee(d, r, &h, &e.v[i]) && !e.v[i].has_successor)
+            doctor_check_choices(d, r, &h, &e, &e.v[i]);
         network_check_seat(d, &e.node, &h, &e.v[i].component.reference);
         health_done(&h);
     }
