@@ -23,41 +23,46 @@ static struct coa_names journal_parse_names(struct mk_str text, struct mk_arena 
     return (struct coa_names){names.n > 0 ? MK_VEC_KEEP(&names, a) : NULL, names.n};
 }
 
-/* The text of their file. Without a node, the log is not looked into, and all organisms count. */
-static struct mk_bytes journal_list_earlier(struct host_io *io, struct mk_node *node,
-                                            const char *config, struct mk_arena *a)
+/* The text of their file. Without a node, the log is not looked into, and all organisms count.
+ * It fails if a file cannot be read; that organism is left out, and so gives nobody a right. */
+static int journal_list_earlier(struct host_io *io, struct mk_bytes *ret, struct mk_node *node,
+                                const char *config, struct mk_arena *a, struct mk_fault *reterr)
 {
     MK_AUTO(present_done) struct present p = {};
     MK_AUTO_BUF(text);
+    const int rv = present_load(io, &p, config, reterr);
 
-    /* An organism whose file cannot be read is left out, and so gives nobody a right. */
-    (void)present_load(io, &p, config, NULL);
     for (const struct present_component *c = p.v; c < p.v + p.n; c++) {
         if (c->kind == NULL && !c->replica && strchr(c->name, '\n') == NULL &&
             (node == NULL || mk_node_has_stored(node, &c->deployment)))
             mk_buf_printf(&text, "%s\n", c->name);
     }
-    return mk_arena_bytes(a, mk_buf_bytes(&text));
+    *ret = mk_arena_bytes(a, mk_buf_bytes(&text));
+    return rv;
 }
 
-/* With a node, it also stores them if nobody has yet. */
+/* With a node, it also stores them if nobody has yet, and if it knows them all. Only release 0.7.0
+ * wrote node-wide readers, so they show a node's age even if its log is gone. */
 static struct coa_names journal_load_earlier(struct host_io *io, struct mk_node *node,
                                              const char *config, const char *dir,
-                                             struct mk_arena *a)
+                                             struct mk_journal_readers wide, struct mk_arena *a)
 {
     const char *path = mk_files_join(a, dir, MK_STR(NODE_JOURNAL_EARLIER_FILE));
     struct mk_fault why = {{0}};
     struct mk_bytes text = {0};
+    int rv = 0;
 
     if (io_has(io, path)) {
         if (io_load(io, a, path, &text, &why) != 0)
             io_warn(io, "%s", why.text);
         return journal_parse_names(mk_bytes_str(text), a);
     }
-    if (node != NULL ? mk_node_has_stored(node, NULL)
-                     : io_has(io, mk_files_join(a, dir, MK_STR("log"))))
-        text = journal_list_earlier(io, node, config, a);
-    if (node != NULL && mk_files_write(io->files, path, 0, text, &why) != 0)
+    if (wide.is_public || wide.n > 0)
+        rv = journal_list_earlier(io, &text, NULL, config, a, &why);
+    else if (node != NULL ? mk_node_has_stored(node, NULL)
+                          : io_has(io, mk_files_join(a, dir, MK_STR("log"))))
+        rv = journal_list_earlier(io, &text, node, config, a, &why);
+    if (node != NULL && (rv != 0 || mk_files_write(io->files, path, 0, text, &why) != 0))
         io_log_warning(io, "journal",
                        "an organism that begins now will keep no journal after a restart, unless "
                        "the node file asks for one",
@@ -95,10 +100,11 @@ static struct node_journals journal_load(struct host_io *io, struct mk_node *nod
                                          const char *config, const char *dir, struct mk_bytes text,
                                          struct mk_arena *a)
 {
-    const struct coa_names earlier = journal_load_earlier(io, node, config, dir, a);
+    const struct coa_journal_settings s = coa_journal_settings_read(text, a);
+    const struct coa_names earlier = journal_load_earlier(io, node, config, dir, s.wide_readers, a);
 
     return (struct node_journals){
-        journal_narrow_readers(coa_journal_settings_read(text, a), earlier, a), earlier,
+        journal_narrow_readers(s, earlier, a), earlier,
         io_has(io, mk_files_beside(a, config, MK_STR("membership.json")))};
 }
 
@@ -131,11 +137,12 @@ static bool journal_is_of_eraser(const char *type)
     return false;
 }
 
-static enum coa_journal_choice journal_choice_of(const struct node_journals *j, struct mk_str name)
+static enum coa_journal_choice journal_choice_of(const struct coa_journal_settings *s,
+                                                 struct mk_str name)
 {
-    const enum coa_journal_choice own = coa_journal_of(&j->stated, name).keep;
+    const enum coa_journal_choice own = coa_journal_of(s, name).keep;
 
-    return own != COA_JOURNAL_UNSTATED ? own : j->stated.keep;
+    return own != COA_JOURNAL_UNSTATED ? own : s->keep;
 }
 
 /* A coalition's modules tick and renew cards, so their journals would grow while nobody uses them.
@@ -143,7 +150,7 @@ static enum coa_journal_choice journal_choice_of(const struct node_journals *j, 
 static bool journal_is_wanted(const struct node_journals *j, struct mk_str name, const char *type,
                               bool has_stream)
 {
-    const enum coa_journal_choice choice = journal_choice_of(j, name);
+    const enum coa_journal_choice choice = journal_choice_of(&j->stated, name);
     enum coa_module_kind kind;
 
     if (j->is_society || coa_module_kind_of(&kind, mk_str_of(type)) == 0)
@@ -233,14 +240,17 @@ void node_journal_open(struct node_journal *ret, struct host_io *io, struct mk_n
                        NODE_JOURNAL_NOT_IN_SOCIETY);
 }
 
-static void journal_note_member(struct node_journal *j, const struct mk_component_options *o)
+static void journal_note_member(struct node_journal *j, const struct mk_component_options *o,
+                                bool is_chosen)
 {
     for (size_t i = 0; i < j->members.n; i++) {
-        if (mk_id_eq(&j->members.v[i].deployment, &o->deployment))
+        if (mk_id_eq(&j->members.v[i].deployment, &o->deployment)) {
+            j->members.v[i].is_chosen = is_chosen;
             return;
+        }
     }
-    MK_VEC_PUSH(&j->members,
-                (struct node_journal_member){o->deployment, mk_arena_str(&j->arena, o->label)});
+    MK_VEC_PUSH(&j->members, (struct node_journal_member){
+                                 o->deployment, mk_arena_str(&j->arena, o->label), is_chosen});
     if (j->has_wide_readers && !journal_is_earlier(j->at_start.earlier, o->label))
         io_log(j->io,
                &(struct mk_log_line){"journal", o->label, .warning = true,
@@ -254,7 +264,8 @@ void node_journal_keep(struct node_journal *j, struct mk_node *node,
 {
     const struct mk_journal_options wanted = {
         coa_journal_of(&j->now, o->label).readers,
-        .is_chosen = journal_choice_of(&j->at_start, o->label) == COA_JOURNAL_ON};
+        .is_chosen = journal_choice_of(&j->at_start.stated, o->label) == COA_JOURNAL_ON ||
+                     journal_choice_of(&j->now, o->label) == COA_JOURNAL_ON};
     const char *type = o->type != NULL ? o->type : "";
     struct mk_fault why = {{0}};
     bool has_stream = false;
@@ -273,10 +284,10 @@ void node_journal_keep(struct node_journal *j, struct mk_node *node,
         io_log_warning(j->io, "journal", "no journal is kept until you fix this and restart",
                        why.text);
     else
-        journal_note_member(j, o);
+        journal_note_member(j, o, wanted.is_chosen);
 }
 
-/* A file that has become invalid names no readers. Only a start turns a journal on or off. */
+/* A file that has become invalid names no readers. Only a start begins or ends a journal. */
 void node_journal_follow(struct node_journal *j, struct mk_node *node)
 {
     MK_AUTO_ARENA(arena);
@@ -291,9 +302,20 @@ void node_journal_follow(struct node_journal *j, struct mk_node *node)
         return;
     journal_read_readers(j, text);
     for (size_t i = 0; i < j->members.n; i++) {
-        const struct coa_journal x = coa_journal_of(&j->now, j->members.v[i].name);
+        struct node_journal_member *m = &j->members.v[i];
+        const struct mk_journal_options chosen = {coa_journal_of(&j->now, m->name).readers,
+                                                  .is_chosen = true};
 
-        mk_node_set_journal_readers(node, &j->members.v[i].deployment, &x.readers);
+        mk_node_set_journal_readers(node, &m->deployment, &chosen.readers);
+        if (m->is_chosen || journal_choice_of(&j->now, m->name) != COA_JOURNAL_ON)
+            continue;
+        m->is_chosen = mk_node_keep_journal(node, &m->deployment, &chosen, &unused) == 0;
+        if (m->is_chosen)
+            io_log(j->io,
+                   &(struct mk_log_line){
+                       "journal", m->name,
+                       .text =
+                           "the node file now asks for its journal, so only the owner deletes it"});
     }
 }
 

@@ -6,8 +6,9 @@
  *
  * Release 0.7.0 had no such default, and one list of readers for the whole node. So a node's first
  * start under a later release stores the names of the *earlier* organisms, which already have data
- * there. They get no journal by default, and that list applies only to them. The node file stays as
- * it is, since a node may be unable to write it, and may go back to 0.7.0. */
+ * there, or of all if its file has that list. They get no journal by default, and that list applies
+ * only to them. The node file stays as it is, since a node may be unable to write it, and may go
+ * back to 0.7.0. */
 #ifndef HOST_NODE_JOURNAL_H
 #define HOST_NODE_JOURNAL_H
 
@@ -47,6 +48,7 @@ const char *node_journals_describe(const struct present *p, const struct present
 struct node_journal_member {
     struct mk_id deployment;
     struct mk_str name;
+    bool is_chosen; /* as in mk_journal_options */
 };
 
 /** All zero is a node that has not been opened. */
@@ -68,7 +70,8 @@ void node_journal_open(struct node_journal *ret, struct host_io *io, struct mk_n
 /** Call it in the turn in which o was added. It logs why a journal cannot be kept. */
 void node_journal_keep(struct node_journal *j, struct mk_node *node,
                        const struct mk_component_options *o);
-/** Applies the readers that the node file has now. */
+/** Applies the readers that the node file has now, and its wish for a journal that was a default.
+ */
 void node_journal_follow(struct node_journal *j, struct mk_node *node);
 void node_journal_done(struct node_journal *j);
 

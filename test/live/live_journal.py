@@ -279,6 +279,9 @@ def several(hosts: Hosts) -> None:
         assert must('host', 'journal', 'town', '-c', 'poll').strip() == (
             'poll: no journal; only the present data, and the stream events (the newest 65536 items, within 16 MiB)')
         assert ask('host', 'journal', 'town', '--drop-before', 'now', '-c', 'poll', '--yes')['dropped']['segments'] > 0
+        must('host', 'journal', 'town', '--on', '-c', 'payroll')
+        until(lambda: 'only the owner deletes it' in Path('town/host.log').read_text(encoding='utf-8'),
+              'the running node to protect its default journal')
         assert values('k', *OPERATOR, '--complete', file='payroll.toml') == ['payroll']
 
 
@@ -306,6 +309,13 @@ def from_0_7(_: Hosts) -> None:
         ('poll', True, 0), ('payroll', True, 1), ('plain', False, 1), ('later', True, 0)}
     with started('village', 'village'):
         assert {name.partition('.')[0] for name in recorded_by('village')} == {'poll', 'payroll', 'later'}
+    shutil.rmtree('town/state')  # as after the loss of a disk
+    file.write_text(f'journal = true\njournal_readers = ["{auditor}"]\n{bare}', encoding='utf-8')
+    Path('town/state').mkdir(0o700)
+    Path('town/state/found-once').touch()
+    with started('town', 'town'):
+        put('payroll', 'payroll.toml')
+        assert reads('payroll') and set(mark.read_text(encoding='utf-8').split()) == {'poll', 'payroll', 'plain'}
 
 
 def with_up(_: Hosts) -> None:

@@ -202,6 +202,15 @@ static void an_erasure_deletes_a_journal_that_nobody_chose(void **state)
     }
 }
 
+static void a_default_journal_can_be_chosen_later(void **state)
+{
+    const struct mk_journal_options chosen = {{.is_public = true}, .is_chosen = true};
+
+    assert_int_equal(mk_node_keep_journal(bed.node, &bed.reference.deployment, &chosen, NULL), 0);
+    bed.is_chosen = true;
+    an_erasure_ends_the_journal(state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +218,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_erasure_ends_the_journal, bed_open, bed_close),
         cmocka_unit_test_prestate_setup_teardown(an_erasure_deletes_a_journal_that_nobody_chose,
                                                  bed_open, bed_close, "by default"),
+        cmocka_unit_test_prestate_setup_teardown(a_default_journal_can_be_chosen_later, bed_open,
+                                                 bed_close, "by default"),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

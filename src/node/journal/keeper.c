@@ -275,7 +275,7 @@ int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
     mk_node_set_journal_readers(n, deployment, &o->readers);
     if (mk_keeper_sees_erasure(h))
         keeper_withhold(h, kept);
-    else
+    else if (h->group->recorder == NULL) /* a second call only replaces the options */
         mk_group_record(h->group, kept->journal);
     return 0;
 }
