@@ -33,7 +33,9 @@ static const char *const withhold_public[] = {
     ".components.conflicts",
     ".components.course",
     ".components.deployment",
+    ".components.driver.gaps.member", /* an observer's source, by the start of its stable id */
     ".components.driver.legacy", /* a retired signer's public record, which `signer carry` reads */
+    ".components.driver.members.member",
     ".components.first_roster",
     ".components.leader",
     ".components.members",
@@ -65,6 +67,8 @@ static const char *const withhold_public[] = {
     ".relays",
     ".replicas.component",
     ".replicas.deployment",
+    ".replicas.driver.gaps.member",
+    ".replicas.driver.members.member",
     ".replicas.stable_id",
     ".tags",
     ".through",
