@@ -554,8 +554,8 @@ static int components_add_issuer(struct adding *a, struct mk_bytes record, struc
             fault, MK_EINVALID,
             "%s: the coalition file ships no ticket_issuer, or states no committee for it",
             a->config);
-    /* An issuer keeps no log, so only the permission to found shows that it is new. */
-    if (a->use.founds_at != NULL && !a->use.released)
+    /* An issuer keeps no log, so it counts as new only on a blank node that may found. */
+    if (a->use.founds_at != NULL && !a->use.released && !a->use.had_stored)
         rv = coa_choices_check_new((const struct coa_chooser[]){coa_chooser_of_issuer(f)},
                                    MK_STR("ticket_issuer"), a->use.founds_at, fault);
     if (rv == 0)

@@ -46,8 +46,9 @@ struct component_use {
     struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
     /** If set, the node listens at this HOST:PORT and may found what its own file lists. */
     const char *founds_at;
-    bool released; /* the entry comes from a release, and not from the node file */
-    bool has_run;  /* elsewhere, so it is only joined, even by a node that may found others */
+    bool released;   /* the entry comes from a release, and not from the node file */
+    bool has_run;    /* elsewhere, so it is only joined, even by a node that may found others */
+    bool had_stored; /* the node had data before this start */
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

@@ -210,7 +210,8 @@ int running_open(struct running *r, struct mk_fault *reterr)
                                     .sign = running_add_signer,
                                     .node = r->node,
                                     .loop = r->loop,
-                                    .founds_at = r->found ? r->file->listen.p : NULL};
+                                    .founds_at = r->found ? r->file->listen.p : NULL,
+                                    .had_stored = mk_node_has_stored(r->node, NULL)};
     r->upgrades = upgrade_members_new(
         &(struct upgrade_node){r->io, r->config, r->agree_command, running_reopen_member,
                                running_failed_cb, running_has_all_members, r});
