@@ -141,14 +141,13 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb)
 {
     const struct coa_contacts *peers = &r->before.file.peers;
     struct mk_network *net = NULL;
+    const struct mk_key *asker = NULL;
     struct mk_survey *survey;
     size_t n = 0;
     const int rv = mk_network_open(r->o->loop, &net, &(struct mk_network_options){0}, r->fault);
 
     if (rv != 0)
         return rv;
-    if (r->o->keys.n > 0) /* where readers are gated, a stranger gets no count of entries */
-        mk_network_ask_as(net, &r->o->keys.v[0]);
     for (size_t i = 0; i < peers->n; i++)
         mk_network_hint(net, peers->v[i].address, NULL);
     survey = mk_survey_new(net);
@@ -156,13 +155,23 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb)
         if (rotation_loses(m))
             mk_survey_add(survey, &m->change.before->component.reference);
     }
-    mk_survey_ask(survey, (uint32_t)mk_min(r->o->timeout_ms, LOSSES_ASK_MS));
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (rotation_loses(m)) {
-            const struct rotation_loss loss = losses_describe(m, survey, n++);
+        const struct mk_key *key;
+        struct rotation_loss loss;
 
-            cb(r->o->arg, &loss);
-        }
+        if (!rotation_loses(m))
+            continue;
+        /* Where readers are gated, a stranger gets no count of entries. */
+        key = rotation_key(r, &m->change.before->component.reference.operator_);
+        if (key == NULL && r->o->keys.n > 0)
+            key = &r->o->keys.v[0];
+        if (key != NULL)
+            mk_network_ask_as(net, key);
+        if (n == 0 || key != asker)
+            mk_survey_ask(survey, (uint32_t)mk_min(r->o->timeout_ms, LOSSES_ASK_MS));
+        asker = key;
+        loss = losses_describe(m, survey, n++);
+        cb(r->o->arg, &loss);
     }
     mk_survey_free(survey);
     mk_network_close(net);

@@ -5,6 +5,7 @@
 #include "rotation/internal.h"
 
 #include <internal/access.h>
+#include <internal/asker.h>
 #include <internal/cleanup.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -15,8 +16,9 @@ struct writers_change {
     const struct mk_reference *old, *new;
     struct mk_peer_list before, after; /* in the two files */
     struct mk_peer_list present;
-    bool keeps_log;        /* the log's changes also apply to the new file's list */
-    bool changes_settings; /* and keeps the data, so other writers are a side effect */
+    struct mk_network *as_operator; /* NULL: the rotation's own network will do */
+    bool keeps_log;                 /* the log's changes also apply to the new file's list */
+    bool changes_settings;          /* and keeps the data, so other writers are a side effect */
 };
 
 /** NULL: the ACL names no keys. */
@@ -29,9 +31,23 @@ static const struct mk_peer_list *writers_list_of(const struct mk_acl_compositio
     return mk_acl_first_writers(acl);
 }
 
-/* No single member is believed. */
-static int writers_read(struct rotation *r, const struct rotation_view *v, void *ret)
+static int writers_ask_member(struct rotation *r, struct mk_access_view *ret,
+                              const struct writers_change *c, struct mk_str route)
 {
+    const struct mk_id *of = &c->old->deployment;
+    const int rv =
+        mk_node_ask_access(r->o->network, ret, route, of, WRITERS_ASK_MS, &r->arena, r->fault);
+
+    return rv == MK_EREFUSED && c->as_operator != NULL
+               ? mk_node_ask_access(c->as_operator, ret, route, of, WRITERS_ASK_MS, &r->arena,
+                                    r->fault)
+               : rv;
+}
+
+/* No single member is believed. */
+static int writers_read(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    struct writers_change *c = arg;
     struct mk_id answers[MK_ROSTER_MAX];
     size_t n = 0;
 
@@ -40,20 +56,39 @@ static int writers_read(struct rotation *r, const struct rotation_view *v, void 
         size_t same = 1;
 
         if (mk_survey_member(v->survey, 0, i)->status != 0 ||
-            mk_node_ask_access(r->o->network, &view, mk_survey_route(v->survey, 0, i),
-                               &v->of->deployment, WRITERS_ASK_MS, &r->arena, r->fault) != 0)
+            writers_ask_member(r, &view, c, mk_survey_route(v->survey, 0, i)) != 0)
             continue;
         answers[n] = mk_hash(mk_encode_in(&r->arena, &mk_access_view_type, &view));
         for (size_t k = 0; k < n; k++)
             same += mk_id_eq(&answers[k], &answers[n]);
         n++;
         if (2 * same > v->health.n) {
-            *(struct mk_peer_list *)ret = (struct mk_peer_list){view.writers.v, view.writers.n};
+            c->present = (struct mk_peer_list){view.writers.v, view.writers.n};
             return 0;
         }
     }
     return mk_fault(r->fault, MK_ETIMEDOUT, "too few members of %s report the same writers",
                     v->of->label.p);
+}
+
+/* Where readers are gated, the question must be the operator's. The rotation's network has only the
+ * first key, and a warrant never expires, so another operator signs for a fresh key. */
+static int writers_ask(struct rotation *r, struct writers_change *c)
+{
+    const struct mk_key *key = rotation_key(r, &c->old->operator_);
+    const struct coa_contacts *peers = &r->before.file.peers;
+    int rv;
+
+    if (key == NULL || mk_peer_eq(&key->peer, mk_network_peer(r->o->network)))
+        return rotation_await(r, c->old, writers_read, c);
+    MK_TRY(mk_network_open(r->o->loop, &c->as_operator, &(struct mk_network_options){0}, r->fault));
+    mk_network_ask_as(c->as_operator, key);
+    for (size_t i = 0; i < peers->n; i++)
+        mk_network_hint(c->as_operator, peers->v[i].address, NULL);
+    rv = rotation_await(r, c->old, writers_read, c);
+    mk_network_close(c->as_operator);
+    c->as_operator = NULL;
+    return rv;
 }
 
 /* `compose` lists these by itself, and they change by proposals of their own. */
@@ -122,7 +157,7 @@ int rotation_check_writers(struct rotation *r, const struct rotation_move *m)
     c.before = c.present = *before;
     c.after = *after;
     if (is_listed)
-        MK_TRY(rotation_await(r, c.old, writers_read, &c.present));
+        MK_TRY(writers_ask(r, &c));
     for (size_t k = 0; k < MK_COUNT(lists); k++) {
         for (size_t i = 0; i < lists[k]->n; i++)
             MK_TRY(writers_check_key(r, &c, &lists[k]->v[i]));
