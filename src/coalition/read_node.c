@@ -207,7 +207,7 @@ static int node_read_sealing(struct reader *r, const struct coa_tree *n, const s
 {
     static const struct field fields[] = {
         TEXT(struct coa_sealing, "signer", signer, true),
-        TEXT(struct coa_sealing, "signer_key", signer_key, true),
+        TEXT(struct coa_sealing, "signer_key", signer_key, false),
         TEXT(struct coa_sealing, "host_key", host_key, false),
     };
     struct coa_sealing *s = mk_arena_take(r->arena, sizeof *s);

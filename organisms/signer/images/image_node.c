@@ -63,8 +63,14 @@ static int node_connect(struct node_asking *a, const char *path, const struct co
 {
     const struct coa_sealing *s = file->sealing;
     struct mk_network_options o = {0};
-    int rv = mk_loop_open(&a->loop, NULL, reterr);
+    int rv;
 
+    if (s->signer_key.p == NULL)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: [sealing] needs signer_key, or the host could name another signer; "
+                        "add it, with the `key` of the signer's file",
+                        path);
+    rv = mk_loop_open(&a->loop, NULL, reterr);
     if (rv == 0 && file->proxy.p != NULL)
         rv = mk_loop_set_proxy(a->loop, file->proxy.p, reterr);
     if (rv == 0)
