@@ -167,17 +167,21 @@ static bool init_checkout_is_elsewhere(struct setup_init *x, struct setup_plan *
     return found;
 }
 
-/* A rule ends with the last file that it hides. The comment tells it from the user's own. */
+/* An undo ends the rule even if the file stays, since it then has only the user's settings. The
+ * comment tells the rule from the user's own. */
 static void init_checkout_plan_ignoring(struct setup_init *x, struct setup_plan *p,
-                                        struct setup_file *f)
+                                        const struct setup_file *f)
 {
     struct mk_arena *a = &p->tool->arena;
-    const char *name = f->path + strlen(p->root) + 1;
-    const char *rule = mk_arena_printf(a, INIT_CHECKOUT_CREATED "/%s\n", name);
+    struct mk_str name = mk_str_of(f->path);
     struct setup_file *exclude;
+    const char *rule;
 
-    if (!(x->undo ? setup_deletes(f) : !f->exists) || init_checkout_is_elsewhere(x, p, name))
+    if (p->root == NULL || !mk_str_skip(&name, mk_arena_printf(a, "%s/", p->root)))
         return;
+    if (!x->undo && (f->summary.n == 0 || f->exists || init_checkout_is_elsewhere(x, p, name.p)))
+        return;
+    rule = mk_arena_printf(a, INIT_CHECKOUT_CREATED "/%s\n", name.p);
     exclude = setup_open(p, mk_files_join(a, x->checkout.common, MK_STR("info/exclude")), NULL);
     exclude->mode = 0644;
     if (x->undo)
@@ -198,10 +202,10 @@ static int init_checkout_client(struct setup_init *x, const char *client)
 
     setup_plan_client(&p, client);
     writes = p.status == 0 && init_checkout_may_write(&p, client);
-    for (struct setup_file *f = p.files; f != NULL; f = f->next) {
-        if (!writes)
-            mk_buf_clear(&f->summary);
-        else if (f->format != NULL && f->summary.n > 0)
+    for (struct setup_file *f = p.files; !writes && f != NULL; f = f->next)
+        mk_buf_clear(&f->summary);
+    for (const struct setup_file *f = p.files; p.status == 0 && f != NULL; f = f->next) {
+        if (f->format != NULL)
             init_checkout_plan_ignoring(x, &p, f);
     }
     if (!writes && !x->undo)

@@ -146,7 +146,8 @@ bool setup_has_changes(const struct setup_plan *p)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-bool setup_deletes(struct setup_file *f)
+/* Does the file end up empty? */
+static bool setup_deletes(struct setup_file *f)
 {
     return strspn(mk_buf_text(&f->after), "{} \t\r\n") == f->after.n && !setup_is_link(f->path);
 }
@@ -267,6 +268,11 @@ static void plan_confirm(struct setup_plan *p)
         setup_fail(p, MK_EREFUSED, "nothing was changed");
 }
 
+static void plan_warn_of_copies(struct setup_plan *p, const struct mk_fault *fault)
+{
+    coa_tool_note(p->tool, "warning: the client's settings were not copied: %s", fault->text);
+}
+
 /* An entry that spells the agent directory in another way could not be found again. */
 static void plan_list_settings(struct setup_plan *p)
 {
@@ -274,6 +280,9 @@ static void plan_list_settings(struct setup_plan *p)
     json_t *list = door_settings_list(loop, p->agent), *before = json_deep_copy(list);
     struct mk_fault fault;
 
+    /* Only listed files are copied. */
+    if (p->undo && door_settings_copy(loop, p->agent, &fault) != 0)
+        plan_warn_of_copies(p, &fault);
     for (struct setup_file *f = p->files; f != NULL; f = f->next) {
         const bool has_entry = f->has_entry && strstr(mk_buf_text(&f->after), p->agent) != NULL;
 
@@ -284,8 +293,8 @@ static void plan_list_settings(struct setup_plan *p)
                                           "has_entry", has_entry ? json_true() : NULL));
     }
     if ((!json_equal(list, before) && door_settings_save(loop, p->agent, list, &fault) != 0) ||
-        door_settings_copy(loop, p->agent, &fault) != 0)
-        coa_tool_note(p->tool, "warning: the client's settings were not copied: %s", fault.text);
+        (!p->undo && door_settings_copy(loop, p->agent, &fault) != 0))
+        plan_warn_of_copies(p, &fault);
     json_decref(before);
     json_decref(list);
 }

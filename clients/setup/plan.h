@@ -51,8 +51,6 @@ void setup_set(struct setup_plan *p, struct setup_file *f, const char *const *pa
 /** Sets a key in a repository's own configuration; value NULL removes it. */
 void setup_git_config(struct setup_plan *p, const char *repository, const char *key,
                       const char *value);
-/** Does the file end up empty? */
-bool setup_deletes(struct setup_file *f);
 /** "Create", "Change" or "Delete". */
 const char *setup_verb(struct setup_file *f);
 bool setup_has_changes(const struct setup_plan *p);

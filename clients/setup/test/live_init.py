@@ -325,8 +325,11 @@ def own_settings(bed):
     assert 'Git LFS' in user.does('doctor')
     user.init()
     assert 'git lfs' in hook.read_text() and '0 warnings' in user.does('doctor')
+    kept = earlier / '.gemini/settings.json'
+    kept.write_text(kept.read_text().replace('{', '{"theme": "last-theme",', 1))
     user.does('society', 'init', '--undo')
-    assert '.gemini' not in (user.project / '.git/info/exclude').read_text()
+    assert '.gemini' not in (user.project / '.git/info/exclude').read_text() and 'last-theme' in kept.read_text()
+    assert any('last-theme' in path.read_text() for path in (home / 'client-settings').iterdir())
 
 
 def refusals(bed):
