@@ -225,4 +225,6 @@ void erase_find_in_own_files(struct coa_tool *t, json_t *io_findings,
                               secret);
     attachments_search_folder(t, io_findings, mk_files_join(&t->arena, home, MK_STR(DOOR_OUTBOX)),
                               secret);
+    attachments_search_folder(t, io_findings, mk_files_join(&t->arena, home, MK_STR(DOOR_STAGED)),
+                              secret);
 }

@@ -80,6 +80,37 @@ def defaults(team, alice, bob, eve):
     assert not list((team.folder / 'alice/private/staged').iterdir())
 
 
+def staging(team, alice, bob, eve):
+    """a call that is refused or not yet approved uploads nothing; the id from `attach` removes every form of a file"""
+    def attach(content):
+        return alice.tool('attach', path=outbox(team, 'draft.txt', content))['artifact']
+
+    def is_staged(artifact):
+        return (team.folder / 'alice/private/staged' / artifact.removeprefix('blake3:')).exists()
+
+    def erase(artifact):
+        team.does('agent', 'erase', 'alice', '--attachment', artifact, '--yes')
+
+    draft, task = attach(b'draft'), alice.tool('post_task', text='Unclaimed')['task']
+    alice.fails('stale', 'finish_task', task=task, result='Done', attachments=[draft])
+    alice.fails('not_found', 'post_task', text='Draft', assignee='nobody', attachments=[draft])
+    assert is_staged(draft)
+    rules = team.folder / 'alice/mandate.toml'
+    rules.write_text(mandate('say', 'post_task'))
+    for tool in 'say', 'post_task':
+        said = team.does('agent', 'do', 'alice', tool, 'Draft', '--attachments', draft, status=1)
+        assert 'no person has allowed it' in said and is_staged(draft), said
+    rules.write_text(mandate())
+    erase(draft)
+    assert not is_staged(draft) and 'draft.txt' not in (team.folder / 'alice/acts.jsonl').read_text()
+
+    for remove in erase, lambda artifact: team.does('artifact', 'rm', artifact, '--home', 'alice'):
+        forms = [alice.tool('say', text='Here', to='bob', attachments=[attach(b'twice')])['attachments'][0] for _ in range(2)]
+        remove(attach(b'twice'))
+        for form in forms:
+            assert 'does not have it' in team.does('artifact', 'rm', form, '--home', 'alice', status=1)
+
+
 def refusals(team, alice, bob, eve):
     """a private message is never sent in the clear instead"""
     for to in '', 'all', '1' * 40, '0' * 64:
@@ -170,5 +201,5 @@ def disks(team, alice, bob, eve):
 with running_team() as bed:
     join_alice_and(bed, 'bob', 'eve')
     doors = [bed.stack.enter_context(bed.door(name)) for name in ('alice', 'bob', 'eve')]
-    failed = play([text, defaults, refusals, files, page, python, key_change, disks], bed, *doors)
+    failed = play([text, defaults, staging, refusals, files, page, python, key_change, disks], bed, *doors)
 sys.exit(1 if failed else 0)

@@ -132,7 +132,10 @@ def containing(team):
     (team.folder / 'ann/outbox/own.txt').write_text(SECRET)
     said = erase(team, 'ann', '--containing')
     assert 'outbox/own.txt contains it' in said and 'No text' not in said, said
+    staged = do(team, 'ann', 'attach', team.folder / 'ann/outbox/own.txt')['artifact']
     (team.folder / 'ann/outbox/own.txt').unlink()
+    assert 'private/staged' in erase(team, 'ann', '--containing')
+    assert 'Erased 1 text' in erase(team, 'ann', '--attachment', staged)
 
 
 def whole_task(team):

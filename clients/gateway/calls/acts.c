@@ -251,15 +251,28 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
     return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
 }
 
+static bool acts_allow(struct door_call *c, struct door_verdict *ret,
+                       const struct door_found *about)
+{
+    if (!acts_judge(c, ret))
+        return false;
+    if (ret->confirm && !c->request->confirmed)
+        return c->request->unattended ? door_approval_request(c) : acts_ask(c, about);
+    return true;
+}
+
+bool door_act_may_begin(struct door_call *c, const struct door_found *about)
+{
+    struct door_verdict verdict = {0};
+
+    return c->record != NULL || c->delivery != NULL || acts_allow(c, &verdict, about);
+}
+
 static bool acts_open_record(struct door_call *c, const struct door_found *about)
 {
     struct door_verdict verdict = {0};
 
-    if (!acts_judge(c, &verdict))
-        return false;
-    if (verdict.confirm && !c->request->confirmed)
-        return c->request->unattended ? door_approval_request(c) : acts_ask(c, about);
-    if (!door_approval_supersede(c))
+    if (!acts_allow(c, &verdict, about) || !door_approval_supersede(c))
         return false;
     c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),

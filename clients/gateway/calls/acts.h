@@ -15,6 +15,8 @@ void door_act_end(struct door_call *c);
  * the members of note (taken), from which a later call can tell what became of it. about is a ref
  * for the person who is asked, or NULL. */
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** Applies the mandate and asks for consent as that does, but records nothing. */
+[[nodiscard]] bool door_act_may_begin(struct door_call *c, const struct door_found *about);
 /** For a change that is queued instead of sent: applies the mandate and sets c->record, which
  * reaches the journal when the call ends. door_act_drop() takes that back before. */
 bool door_act_open(struct door_call *c);

@@ -9,6 +9,7 @@
 #define DOOR_MEMORY "memory:notes" /* where `write` goes unless it names a surface */
 #define DOOR_OUTBOX "outbox"       /* folders of HOME */
 #define DOOR_INBOX "inbox"
+#define DOOR_STAGED "private/staged"
 /* The default. New mandates state it, so that it also binds a gateway of 0.7.0. */
 #define DOOR_MANDATE_ANSWERS \
     "answers = \"owner\" # only a person answers questions and accepts this agent's own results\n"

@@ -460,16 +460,28 @@ def mandate(team):
 
 
 def attached(team):
-    """a file that is attached offline is encrypted and uploaded with its message"""
+    """a file that is attached offline is encrypted and uploaded with its message, or with the note that its change becomes"""
     rules, file = team.folder / 'bob/mandate.toml', team.folder / 'bob/outbox/offer.txt'
     rules.write_text('folders = ["outbox"]\n' + rules.read_text() + 'attach = "9/h"\n')
     file.parent.mkdir(exist_ok=True)
     file.write_text('4200')
+    unclaimed, other = post(ann, 'Unclaimed'), post(ann, 'Unclaimed too')
     with outage(team) as bob:
         queued(bob, 'say', text='The offer', to='ann', attachments=[bob.tool('attach', path=str(file))['artifact']])
+        file.write_text('The log')
+        log = bob.tool('attach', path=str(file))['artifact']
+        queued(bob, 'finish_task', task=unclaimed, result='Done', attachments=[log])
+        queued(bob, 'finish_task', task=other, result='Without its file', attachments=['blake3:' + '1' * 64])
+        queued(bob, 'say', text='Public by now', to='ann', attachments=[log])
     deliver(team)
     set_mandate(team, 'bob')
-    [sent] = until(lambda: [row for row in news(ann) if row.get('untrusted') == 'The offer'], 'the message')
+    told(team)
+    assert log in [name for row in ann.tool('tasks', task=unclaimed)['history'] for name in row.get('attachments', [])]
+    assert 'Without its file' in history(other)[-1][1]
+    seen = {}
+    until(lambda: seen.update({row['untrusted']: row for row in news(ann) if row['news'] == 'mail'}) or 'Public by now' in seen, 'the messages')
+    sent = seen['The offer']
+    assert seen['Public by now']['attachments'] == [log]
     assert sent['private'] and (team.folder / 'bob/private/files' / sent['attachments'][0].removeprefix('blake3:')).exists()
 
 

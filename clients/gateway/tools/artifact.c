@@ -213,11 +213,17 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
     const bool checks = c->record == NULL && artifact_target(c->door) != NULL;
 
     *ret = (struct mk_ids){v, json_array_size(given)};
+    if (!door_staged_await(c))
+        return false;
     for (size_t i = 0; i < ret->n; i++) {
-        if (!door_artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
-            (checks && !(door_staged_send(c, &v[i]) &&
-                         artifact_find(c, &(struct door_artifact){{v[i]}}, "attachments") &&
-                         door_private_check_attachment(c, &v[i]))))
+        if (!door_artifact_parse(c, &v[i], "attachments", json_array_get(given, i)))
+            return false;
+        if (!checks || door_staged_defer(c, &v[i]))
+            continue;
+        if (door_private_is_wanted(c))
+            door_staged_find_encrypted(c, &v[i]);
+        if (!artifact_find(c, &(struct door_artifact){{v[i]}}, "attachments") ||
+            !door_private_check_attachment(c, &v[i]))
             return false;
     }
     return true;

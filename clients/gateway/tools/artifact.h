@@ -13,7 +13,8 @@
  *   artifact_bytes {artifact, offset}   -> {bytes, next?, name?}; without its key {private: true}
  *   artifact_erase {artifact}           -> {erased, denied, note?, gap?}
  *
- * Bytes are in base64, and `name` there is that of a private file. */
+ * Bytes are in base64, and `name` there is that of a private file. The copies of one `artifact`
+ * include the staged file and its encrypted forms (staged.h), under that id. */
 #ifndef DOOR_TOOLS_ARTIFACT_H
 #define DOOR_TOOLS_ARTIFACT_H
 

@@ -5,6 +5,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/tools/artifact.h"
 #include "gateway/tools/private.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/transfer.h"
 
@@ -38,6 +39,7 @@ static void searched_list(struct door_call *c)
     struct workspace_artifact artifact;
     struct workspace_copy copy;
     struct mk_bytes key, value;
+    struct mk_ids forms = {0};
     json_t *rows;
 
     if (!searched_is_offered(c) ||
@@ -45,10 +47,21 @@ static void searched_list(struct door_call *c)
         !door_need_current(c, map) || !door_need_names(c))
         return;
     rows = json_array();
+    if (named != NULL)
+        forms = door_staged_encrypted(c, &wanted);
+    if (named != NULL && !web_has(c->arguments, "after") && door_is_staged(c, &wanted)) {
+        copy = (struct workspace_copy){wanted, c->door->key.peer};
+        artifact =
+            (struct workspace_artifact){.bytes = door_staged_bytes(c, &wanted), .name = MK_STR("")};
+        json_array_append_new(rows, searched_row(c->door, &copy, &artifact));
+    }
     while (json_array_size(rows) < SEARCHED_ROWS_MAX &&
            mk_archive_each(door_present(map), &cursor, &key, &value)) {
-        if (mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
-            (named == NULL || mk_id_eq(&copy.artifact, &wanted)) &&
+        if (mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) != 0)
+            continue;
+        if (mk_id_among(&copy.artifact, forms.v, forms.n))
+            copy.artifact = wanted;
+        if ((named == NULL || mk_id_eq(&copy.artifact, &wanted)) &&
             mk_decode(&artifact, &workspace_artifact_type, value, NULL, NULL) == 0)
             json_array_append_new(rows, searched_row(c->door, &copy, &artifact));
     }

@@ -311,7 +311,8 @@ bool door_private_check_attachment(struct door_call *c, const struct mk_id *arti
                door_fail(c, "argument",
                          "attachments: %.8s… is private, so only a private message can carry it",
                          MK_HEX(artifact));
-    return !door_private_is_wanted(c) ||
+    /* A queued message was accepted with that file, and its author can no longer be asked. */
+    return !door_private_is_wanted(c) || c->delivery != NULL ||
            door_fail(c, "argument",
                      "attachments: this message is private, but %.8s… is not your own private "
                      "file; attach the file again, or pass `public` if all may read both",

@@ -48,7 +48,8 @@ void door_private_end_upload(struct door_call *c, const struct door_private_uplo
                                              struct mk_bytes item);
 /** Deletes those of them that `erased` has, as {author: {hash of the act: true}} in hex. */
 int door_private_forget_messages(struct door *d, const json_t *erased, struct mk_fault *reterr);
-/** Refuses a private file in a public place, and a public file in a private message. */
+/** Refuses a private file in a public place, and a public file in a private message that was not
+ * queued. */
 [[nodiscard]] bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */
 [[nodiscard]] bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io,

@@ -2,7 +2,10 @@
  *
  * `detach` sends only Drop, which removes no copy of another member, whoever sends it.
  * Drop succeeds whether or not it removes anything, so the certified maps decide what a call
- * answers. It is still sent for a copy that is not there, which a host may be about to adopt. */
+ * answers. It is still sent for a copy that is not there, which a host may be about to adopt.
+ *
+ * The id that `attach` returned also stands for the staged file, and for each encrypted form that a
+ * private message has uploaded. These are removed one after the other. */
 #include "gateway/calls/lookups.h"
 #include "gateway/tools/artifact.h"
 #include "gateway/tools/staged.h"
@@ -13,24 +16,63 @@
 
 enum removal_stage { REMOVAL_NEW, REMOVAL_DROPS, REMOVAL_ERASES };
 
-struct removal_state {
-    enum removal_stage stage;
-    struct mk_id artifact;
-    bool had_own;  /* the copy of the agent's own key was there before the Drop */
-    size_t before; /* otherwise, how many copies there were */
-    bool was_staged;
-    bool hosts_are_old;
-};
-DOOR_CALL_STATE(removal_state, NULL)
-
-/* What a Drop has done. */
+/* What a Drop or an erasure has done. */
 struct removal {
     bool removed, others_remain;
 };
 
+struct removal_state {
+    enum removal_stage stage;
+    struct mk_id given, artifact; /* the argument, and the form whose turn it is */
+    size_t encrypted;             /* how many encrypted forms have had their turn */
+    struct removal total;
+    bool begun;
+    bool had_own;  /* the copy of the agent's own key was there before the Drop */
+    size_t before; /* otherwise, how many copies there were */
+    bool hosts_are_old;
+};
+DOOR_CALL_STATE(removal_state, NULL)
+
 static struct door_surface *removal_target(const struct door_call *c)
 {
     return door_workspace(c->door, WORKSPACE_ARTIFACTS);
+}
+
+/* Reads the argument, and deletes the staged file. */
+static bool removal_begin(struct door_call *c)
+{
+    struct removal_state *s = removal_state(c);
+    const char *path;
+
+    if (s->begun)
+        return true;
+    if (!door_artifact_parse(c, &s->given, "artifact", json_object_get(c->arguments, "artifact")))
+        return false;
+    s->begun = true;
+    s->artifact = s->given;
+    s->total.removed = door_is_staged(c, &s->given);
+    if (!s->total.removed)
+        return true;
+    path = door_staged_path(c->door, &s->given, &c->arena);
+    mk_files_remove(c->door->loop, path, 0);
+    return !door_is_staged(c, &s->given) || door_fail(c, "refused", "cannot delete %s", path);
+}
+
+/* Adds r to the total. False: another form has its turn in the next step. */
+static bool removal_was_last(struct door_call *c, struct removal r)
+{
+    struct removal_state *s = removal_state(c);
+    const struct mk_ids forms = door_staged_encrypted(c, &s->given);
+
+    s->total.removed |= r.removed;
+    s->total.others_remain |= r.others_remain;
+    if (s->encrypted >= forms.n)
+        return true;
+    s->artifact = forms.v[s->encrypted++];
+    s->stage = REMOVAL_NEW;
+    c->limit_ms = mk_max(c->limit_ms, c->elapsed_ms + c->timeout_ms);
+    door_wake(c->door);
+    return false;
 }
 
 static void removal_send(struct door_call *c, enum removal_stage stage)
@@ -124,8 +166,7 @@ static bool removal_was_refused(const struct door_call *c, const char *rule)
 
 static void removal_end_drop(struct door_call *c, struct removal r)
 {
-    if (r.removed || removal_state(c)->was_staged ||
-        json_is_true(json_object_get(c->arguments, "missing_ok"))) {
+    if (r.removed || json_is_true(json_object_get(c->arguments, "missing_ok"))) {
         c->result = json_pack("{s:s*}", "note",
                               r.others_remain ? "Another member has attached the same file, so it "
                                                 "can still be fetched. " REMOVAL_ADVICE
@@ -148,16 +189,11 @@ static void removal_detach(struct door_call *c)
     struct removal r;
 
     if (s->stage == REMOVAL_DROPS) {
-        if (removal_await_drop(c, &r))
-            removal_end_drop(c, r);
+        if (removal_await_drop(c, &r) && removal_was_last(c, r))
+            removal_end_drop(c, s->total);
     } else if (!door_offers(c->door, "attach")) {
         door_fail(c, "mandate", "mandate: it needs `attach` in mandate.toml, and a workspace");
-    } else if (door_artifact_parse(c, &s->artifact, "artifact",
-                                   json_object_get(c->arguments, "artifact"))) {
-        if (door_is_staged(c, &s->artifact)) {
-            mk_files_remove(c->door->loop, door_staged_path(c->door, &s->artifact, &c->arena), 0);
-            s->was_staged = true;
-        }
+    } else if (removal_begin(c)) {
         removal_begin_drop(c);
     }
 }
@@ -168,16 +204,32 @@ const struct door_tool door_detach = {"detach", removal_detach};
 
 static void removal_erase_on_old_hosts(struct door_call *c)
 {
+    const struct removal *total = &removal_state(c)->total;
     struct removal r;
 
     if (removal_state(c)->stage != REMOVAL_DROPS)
         removal_begin_drop(c);
-    else if (removal_await_drop(c, &r))
+    else if (removal_await_drop(c, &r) && removal_was_last(c, r))
         c->result = json_pack(
-            "{s:i,s:i,s:s}", "erased", r.removed, "denied", r.others_remain, "gap",
-            r.removed ? "it was removed, but the hosts' logs and members' inboxes keep their "
-                        "copies, since not all hosts are newer than 0.5.0"
-                      : "only its owner can remove it, until all hosts are newer than 0.5.0");
+            "{s:i,s:i,s:s}", "erased", total->removed, "denied", total->others_remain, "gap",
+            total->removed ? "it was removed, but the hosts' logs and members' inboxes keep their "
+                             "copies, since not all hosts are newer than 0.5.0"
+                           : "only its owner can remove it, until all hosts are newer than 0.5.0");
+}
+
+/* The journal has the file's name under the given id, which the hosts may never have seen. */
+static void removal_end_erasure(struct door_call *c)
+{
+    const struct removal_state *s = removal_state(c);
+    struct mk_fault fault;
+
+    if (!s->total.removed)
+        c->result = json_pack("{s:i}", "erased", 0);
+    else if (door_artifact_forget(c->door, &s->given, false, &fault) == 0)
+        c->result = json_pack("{s:i,s:i}", "erased", 1, "denied", s->total.others_remain);
+    else
+        door_fail(c, "refused", "it is erased, but this directory still has its name: %s",
+                  fault.text);
 }
 
 static void removal_erase(struct door_call *c)
@@ -191,14 +243,14 @@ static void removal_erase(struct door_call *c)
     } else if (s->hosts_are_old) {
         removal_erase_on_old_hosts(c);
     } else if (s->stage == REMOVAL_NEW) {
-        if (door_artifact_parse(c, &s->artifact, "artifact",
-                                json_object_get(c->arguments, "artifact")) &&
-            door_need_current_part(c, removal_target(c), DOOR_HEAD))
+        if (removal_begin(c) && door_need_current_part(c, removal_target(c), DOOR_HEAD))
             removal_send(c, REMOVAL_ERASES);
     } else if (removal_was_refused(c, "nothing")) {
-        c->result = json_pack("{s:i}", "erased", 0);
-    } else if (removal_await_erasure(c, &record)) {
-        c->result = json_pack("{s:i,s:i}", "erased", 1, "denied", record.remaining > 0);
+        if (removal_was_last(c, (struct removal){0}))
+            removal_end_erasure(c);
+    } else if (removal_await_erasure(c, &record) &&
+               removal_was_last(c, (struct removal){true, record.remaining > 0})) {
+        removal_end_erasure(c);
     }
 }
 

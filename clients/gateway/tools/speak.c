@@ -11,6 +11,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/private.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
@@ -373,8 +374,11 @@ static void speak_act(struct door_call *c)
     }
     speak_continue(c, &act);
     speak_name_workers(c, &act);
-    if (speak_take_extras(c, &act) && (speak_private_plan(c) == NULL ||
-                                       door_private_encrypt(c, &act.body, speak_private_plan(c))))
+    if (!speak_take_extras(c, &act) || (speak_private_plan(c) != NULL &&
+                                        !door_private_encrypt(c, &act.body, speak_private_plan(c))))
+        return;
+    /* The agent's machine refuses an invalid act, so its files stay here. */
+    if (voice_check(VOICE_ACTS, &act, NULL) != 0 || door_staged_send(c, NULL))
         speak_send(c, VOICE_ACTS, &act, NULL);
 }
 

@@ -4,8 +4,10 @@
  * tool that sends the file takes for its own. */
 #include "gateway/tools/staged.h"
 
+#include "gateway/calls/acts.h"
 #include "gateway/data/folder.h"
 #include "gateway/directory/home.h"
+#include "gateway/directory/mandate.h"
 #include "gateway/tools/artifact.h"
 #include "gateway/tools/private.h"
 
@@ -15,15 +17,17 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define STAGED_FOLDER \
-    "private/staged" /* a file has the length of its name, that, and its content */
-#define STAGED_ENCRYPTED "private/encrypted" /* a file has the id of the encrypted form */
+#define STAGED_ENCRYPTED "private/encrypted" /* a file has the ids of the encrypted forms */
+#define STAGED_ENCRYPTED_MAX (16U << 20)
+/* A file of DOOR_STAGED has the length of its name, that, and its content. */
+#define STAGED_FILE_MAX (1 + WORKSPACE_NAME_MAX + WORKSPACE_ARTIFACT_MAX)
 
 struct staged_state {
     struct door_request request;
     struct door *door;
     struct mk_id artifact; /* of that request */
     json_t *outcome;       /* NULL until it has ended */
+    struct mk_opt_id deferred;
 };
 
 static void staged_state_done(void *arg)
@@ -38,7 +42,7 @@ DOOR_CALL_STATE(staged_state, staged_state_done)
 
 const char *door_staged_path(const struct door *d, const struct mk_id *artifact, struct mk_arena *a)
 {
-    return mk_arena_printf(a, "%s/" STAGED_FOLDER "/%s", d->home.path, MK_HEX(artifact));
+    return mk_arena_printf(a, "%s/" DOOR_STAGED "/%s", d->home.path, MK_HEX(artifact));
 }
 
 static const char *staged_encrypted_path(struct door_call *c, const struct mk_id *artifact)
@@ -55,7 +59,7 @@ bool door_is_staged(struct door_call *c, const struct mk_id *artifact)
 
 static void staged_delete_old(struct door *d)
 {
-    json_t *paths = door_home_list(d, STAGED_FOLDER);
+    json_t *paths = door_home_list(d, DOOR_STAGED);
 
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const char *path = json_string_value(json_array_get(paths, i));
@@ -89,7 +93,7 @@ bool door_staged_load(struct door_call *c, struct mk_buf *out, struct mk_str *re
                       const struct mk_id *artifact)
 {
     const int rv = mk_files_read(c->door->loop, out, door_staged_path(c->door, artifact, &c->arena),
-                                 0, 1 + WORKSPACE_NAME_MAX + WORKSPACE_ARTIFACT_MAX, NULL);
+                                 0, STAGED_FILE_MAX, NULL);
     struct mk_id hash = {0};
 
     if (rv == 0 && out->n > 0 && out->p[0] < out->n) {
@@ -106,13 +110,55 @@ bool door_staged_load(struct door_call *c, struct mk_buf *out, struct mk_str *re
                      MK_HEX(artifact));
 }
 
+uint32_t door_staged_bytes(struct door_call *c, const struct mk_id *artifact)
+{
+    MK_AUTO_BUF(file);
+    const int rv =
+        mk_files_read(c->door->loop, &file, door_staged_path(c->door, artifact, &c->arena), 0,
+                      STAGED_FILE_MAX, NULL);
+
+    return rv == 0 && file.n > 0 ? (uint32_t)mk_sub_sat(file.n, (size_t)file.p[0] + 1) : 0;
+}
+
+struct mk_ids door_staged_encrypted(struct door_call *c, const struct mk_id *artifact)
+{
+    MK_AUTO_BUF(file);
+    struct mk_id *ids;
+
+    if (c->door->home.path == NULL ||
+        mk_files_read(c->door->loop, &file, staged_encrypted_path(c, artifact), 0,
+                      STAGED_ENCRYPTED_MAX, NULL) != 0 ||
+        file.n == 0)
+        return (struct mk_ids){0};
+    ids = mk_arena_take(&c->arena, file.n);
+    memcpy(ids, file.p, file.n);
+    return (struct mk_ids){ids, file.n / sizeof *ids};
+}
+
 void door_staged_find_encrypted(struct door_call *c, struct mk_id *io)
 {
-    MK_AUTO_BUF(id);
+    const struct mk_ids forms = door_staged_encrypted(c, io);
 
-    if (c->door->home.path != NULL &&
-        mk_files_read(c->door->loop, &id, staged_encrypted_path(c, io), 0, MK_ID_HEX, NULL) == 0)
-        (void)mk_id_unhex(io, mk_buf_str(&id)); /* a damaged one leaves an id that is refused */
+    if (forms.n > 0)
+        *io = forms.v[forms.n - 1];
+}
+
+/* The earlier ones stay, so that removing the file removes them too. */
+static bool staged_add_encrypted(struct door_call *c, const struct mk_id *artifact,
+                                 const struct mk_id *sent)
+{
+    const struct mk_ids forms = door_staged_encrypted(c, artifact);
+    MK_AUTO_BUF(file);
+    struct mk_fault fault;
+
+    for (size_t i = 0; i < forms.n; i++) {
+        if (!mk_id_eq(&forms.v[i], sent))
+            mk_buf_put(&file, &forms.v[i], sizeof *sent);
+    }
+    mk_buf_put(&file, sent, sizeof *sent);
+    return mk_files_write(c->door->loop, staged_encrypted_path(c, artifact), MK_FILES_SECRET,
+                          mk_buf_bytes(&file), &fault) == 0 ||
+           door_fail_storage(c, fault.text);
 }
 
 /* --- uploading -------------------------------------------------------------------------------- */
@@ -142,7 +188,6 @@ static bool staged_end_upload(struct door_call *c)
 {
     struct staged_state *s = staged_state(c);
     json_t *outcome = s->outcome;
-    struct mk_fault fault;
     struct mk_id sent;
 
     s->outcome = NULL;
@@ -150,22 +195,19 @@ static bool staged_end_upload(struct door_call *c)
         /* Another call may have sent the file meanwhile. */
         if (door_is_staged(c, &s->artifact))
             c->result = json_deep_copy(outcome);
-    } else if (door_artifact_parse(c, &sent, "attachments", json_object_get(outcome, "artifact"))) {
-        if (mk_id_eq(&sent, &s->artifact) ||
-            mk_files_write(c->door->loop, staged_encrypted_path(c, &s->artifact), MK_FILES_SECRET,
-                           mk_str_bytes(mk_str_of(MK_HEX(&sent))), &fault) == 0)
-            mk_files_remove(c->door->loop, door_staged_path(c->door, &s->artifact, &c->arena), 0);
-        else
-            door_fail_storage(c, fault.text);
+    } else if (door_artifact_parse(c, &sent, "attachments", json_object_get(outcome, "artifact")) &&
+               (mk_id_eq(&sent, &s->artifact) || staged_add_encrypted(c, &s->artifact, &sent))) {
+        mk_files_remove(c->door->loop, door_staged_path(c->door, &s->artifact, &c->arena), 0);
     }
     json_decref(outcome);
     return c->result == NULL;
 }
 
-bool door_staged_send(struct door_call *c, struct mk_id *io)
+bool door_staged_await(struct door_call *c)
 {
     struct staged_state *s = staged_state(c);
 
+    s->deferred.some = false;
     /* The upload has its own deadline, and the call gets its whole timeout afterwards. */
     if (s->request.call != NULL || s->outcome != NULL)
         c->limit_ms = mk_max(c->limit_ms, c->elapsed_ms + c->timeout_ms);
@@ -176,13 +218,25 @@ bool door_staged_send(struct door_call *c, struct mk_id *io)
         }
         return false;
     }
-    if (s->outcome != NULL && !staged_end_upload(c))
+    return s->outcome == NULL || staged_end_upload(c);
+}
+
+bool door_staged_defer(struct door_call *c, const struct mk_id *artifact)
+{
+    struct staged_state *s = staged_state(c);
+
+    if (!door_is_staged(c, artifact))
         return false;
-    if (door_is_staged(c, io)) {
-        staged_begin_upload(c, io);
-        return false;
-    }
-    if (door_private_is_wanted(c))
-        door_staged_find_encrypted(c, io);
+    if (!s->deferred.some)
+        s->deferred = (struct mk_opt_id){.some = true, .v = *artifact};
     return true;
+}
+
+bool door_staged_send(struct door_call *c, const struct door_found *about)
+{
+    const struct mk_opt_id deferred = staged_state(c)->deferred;
+
+    if (deferred.some && door_act_may_begin(c, about))
+        staged_begin_upload(c, &deferred.v);
+    return !deferred.some;
 }

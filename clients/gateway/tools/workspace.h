@@ -126,8 +126,8 @@ enum door_old_mail door_old_mail(struct door_call *c, const struct door_surface 
 bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
                         struct workspace_artifact *ret);
 /** The ids of the argument `attachments`, lent for the step. Where the coalition has a workspace,
- * each must be whole in it. A staged one is uploaded first, and if that encrypts it, its id
- * changes. */
+ * each must be whole in it, or staged. The step must call door_staged_send() before it sends them.
+ * If that encrypts a file, the next step gets another id for it. */
 bool door_attachments(struct door_call *c, struct mk_ids *ret);
 /** The checks of those that need no host. */
 bool door_attachments_are_ids(struct door_call *c);

@@ -211,11 +211,24 @@ static void delivery_noted(struct door *d, json_t *entry)
     delivery_close(d, entry, whole ? "noted" : "undelivered");
 }
 
+/* The attachments that the entry's note is to carry; or NULL. */
+static json_t *delivery_note_files(const json_t *entry)
+{
+    json_t *files = json_object_get(json_object_get(entry, "arguments"), "attachments");
+
+    return json_array_size(files) > 0 && !web_has(entry, "without_files") ? files : NULL;
+}
+
 static void delivery_fail(struct door *d, json_t *entry, json_t *error)
 {
     const bool unknown = web_is(error, "code", "unknown");
+    const bool noting = web_is(entry, "state", "noting");
 
-    if (web_is(entry, "state", "noting")) {
+    if (noting && !unknown && delivery_note_files(entry) != NULL) {
+        /* A file may be the reason, and must not cost the text. */
+        json_object_set_new(entry, "without_files", json_true());
+        delivery_end_attempt(d->queue);
+    } else if (noting) {
         delivery_close(d, entry, "undelivered");
     } else if (!unknown && !web_is(error, "code", "mandate") &&
                (web_is(entry, "tool", door_finish_task.name) || door_queue_is_edit(entry))) {
@@ -284,7 +297,8 @@ static void delivery_start(struct door_queue *q, json_t *entry, const struct doo
     if (noting) {
         json_decref(c->arguments);
         c->arguments =
-            json_pack("{s:O?,s:o}", "task", task, "note", delivery_note(entry, &(bool){false}));
+            json_pack("{s:O?,s:o,s:O*}", "task", task, "note", delivery_note(entry, &(bool){false}),
+                      "attachments", delivery_note_files(entry));
         c->rules = door_rules_default.calls;
     }
 }

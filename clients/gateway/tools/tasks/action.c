@@ -2,6 +2,7 @@
 #include "gateway/tools/tasks/action.h"
 #include "gateway/tools/tasks/owner_answers.h"
 #include "gateway/calls/moves.h"
+#include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/withheld.h"
@@ -182,6 +183,7 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
 {
     struct door_call *c = v->call;
     const struct mk_bytes encoded = mk_encode_in(&c->arena, &board_command_type, command);
+    const struct door_found *about;
     json_t *note;
 
     /* A command that no host could have received would still leave the outcome unknown. */
@@ -189,12 +191,15 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
         (c->record == NULL && v->traces->component->hosted == NULL &&
          !door_need_bond(c, v->traces->component)))
         return;
+    about = card != NULL ? door_tasks_posting(v, card) : NULL;
+    if (!door_staged_send(c, about))
+        return;
     note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
                      card != NULL ? door_task_name(card) : NULL, "from",
                      (json_int_t)door_tasks_head(v)->index);
     if (c->resumed || (c->record != NULL && c->tool == &door_update_task)) /* the nonce must stay */
         json_object_del(note, "from");
-    if (!door_act_begin(c, note, card != NULL ? door_tasks_posting(v, card) : NULL))
+    if (!door_act_begin(c, note, about))
         return;
     door_restore_keep(c, encoded);
     door_send_bytes(c, v->traces->component, encoded);
