@@ -40,17 +40,14 @@ def way(group, command):
 
 def stated(path):
     """doctor's four lines, by component."""
-    def read():
-        report, lines = ask('doctor', path), {}
-        assert report['problems'] == 0, report
-        for f in report['findings']:
-            if f['check'] in ('reads', 'writes', 'liars', 'keeps'):
-                names, text = f['what'].split(': ', 1)
-                for name in names.split(', '):
-                    lines.setdefault(name, {})[f['check']] = text
-        assert lines and all(len(of_one) == 4 for of_one in lines.values()), report
-        return lines
-    return until(read, 'doctor to find no problem')
+    report, lines = until(lambda: (r := ask('doctor', path))['problems'] == 0 and r, 'doctor to find no problem'), {}
+    for f in report['findings']:
+        if f['check'] in ('reads', 'writes', 'liars', 'keeps'):
+            names, text = f['what'].split(': ', 1)
+            for name in names.split(', '):
+                lines.setdefault(name, {})[f['check']] = text
+    assert lines and all(len(of_one) == 4 for of_one in lines.values()), report
+    return lines
 
 
 def may_be_down(lines):

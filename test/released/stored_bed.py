@@ -305,11 +305,11 @@ def agree(node, proposal, *more):
 
 
 def hosts_of(node):
-    return {c['component']: sorted([m['host_name'], m['peer'], m['place']] for m in c['members']) for c in lines('committee', node, *WAIT)}
+    return {c['component']: sorted([m['host_name'], m['peer'], m['place']] for m in c['members']) for c in lines('committee', node, '--wait', *WAIT)}
 
 
 def ordering(node):
-    return {c['component']: [c['ordering'], c['trust']] for c in lines('committee', node, *WAIT)}
+    return {c['component']: [c['ordering'], c['trust']] for c in lines('committee', node, '--wait', *WAIT)}
 
 
 def orderings(file):

@@ -236,12 +236,16 @@ def map_():
             with coalition.Agent() as agent:
                 bond = agent.bind_file('run').wait(PATIENCE)
                 assert coalition.Feed(bond, bond.surface('news'), after=f['cursor']).next(PATIENCE).value == 'news 3'
+    # A member that is behind at the switch fetches its snapshot, which opened() would take for a repair.
+    with up([PROGRAM], 'work.toml', '--dir', 'run'):
         with holds('the committee, which is older than majority trust, takes it and switches to Simplex'):
             until(lambda: run('committee', 'run/work.toml', '--trust', '--message'), 'the newest protocol')
             run('committee', 'run/work.toml', '--trust', '--wait', '--key', 'run/operator.key', *WAIT)
             until(lambda: orderings('run/work.toml') == {'simplex'}, 'the switch')
             run('put', 'run', '--map', 'stock', 'plums', 2, *WAIT)
             assert run('get', 'run', '--map', 'stock', 'apples', *WAIT) == '1\n'
+    with holds('the entries of both orderings replay together'):
+        assert ask('replay', 'run')['ok']
 
 
 def backup():
