@@ -16,7 +16,7 @@ from coalition.reputation import Reputation
 from coalition.voice import Voice
 from program import PROGRAM
 from stored_bed import (WAIT, ask, call, block, events, facts, fetch, file_of, holds, lines, main, missing, opened, orderings, recorded,
-                        replayed, run, same, same_id, started, until, vote)
+                        replayed, run, same, same_id, started, until, up, vote)
 from tap import PATIENCE
 
 OPEN_S = 12  # a lot or a question must stay open for a few commands, also on a busy machine
