@@ -217,7 +217,7 @@ def questions(s, do):
     s.show(do, task)
     do('sees', '#task', 'Waits for an answer.*Questionbob asks.*Which version.*asked a question.*answered the question')
     do('audit', 'owner-question-task')
-    s.alice.tool('review_task', task=task, verdict='cancel', text='Not needed')
+    s.page.call('review_task', task=task, verdict='cancel', text='Not needed')
     do('sees', '#needs', 'Needs you 0')
 
 

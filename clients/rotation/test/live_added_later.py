@@ -76,15 +76,16 @@ def edited_rule() -> None:
     replay = 'replay', 'north', '--live', 'north', '--timeout', '3'
     checked(*replay)
     edit(SCRIPT, SCRIPT, ('> self.content.limit', '> 1'))
-    fails(1, 'gives another result', *replay)
-    ran = run('replay', 'north')
+    checked(*replay)  # with the node's own copy
+    fails(1, 'gives another result', *replay, *PROGRAM)
+    ran = run('replay', 'north', *PROGRAM)
     assert ran.status == 0 and 'gives another result' in ran.err, ran
 
 
 def failed_start() -> None:
     """host start names that failure, and does not blame the other hosts"""
     checked('host', 'stop', 'north')
-    ran = run('host', 'start', 'north', '--no-systemd', *WAIT)
+    ran = run('host', 'start', 'north', *PROGRAM, '--no-systemd', *WAIT)
     assert 'gives another result' in ran.err and 'It waits for' not in ran.out, ran
 
 
