@@ -122,7 +122,7 @@ def needs(s, do):
     do('press', 'Mark as read')
     do('sees', '#needs', 'Needs you 1')
     s.bob.tool('say', to='alice', text='Is 4200 enough?')
-    do('sees', '#needs', 'bob to alice private.*Is 4200 enough')
+    do('sees', '#needs', 'bob.* to alice private.*Is 4200 enough')
     do('press', 'Reply', '#needs')
     do('fill', 'New message', 'It is.')
     do('audit', 'owner-private')
