@@ -118,7 +118,7 @@ def mistakes():
         manifest = facts('restore', 'plain', '--check')
         for name in manifest['files']:
             good = Path('plain', name).read_bytes()
-            Path('plain', name).write_bytes(good[:-1] + bytes([good[-1] ^ 1]))
+            Path('plain', name).write_bytes(good[:-1] + bytes([good[-1] ^ 1]) if good else b'x')
             refused(1, f'{name}: it differs', 'restore', 'plain', 'z')
             Path('plain', name).write_bytes(good)
         manifest['files']['files/../files/node.toml'] = manifest['files']['files/node.toml']
