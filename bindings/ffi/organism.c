@@ -166,6 +166,11 @@ void mkf_organism_ordered(struct mkf_organism *o, bool is_source)
     organism_declare_ordered(&o->declared, is_source);
 }
 
+void mkf_organism_report(struct mkf_organism *o, const char *command, uint16_t since)
+{
+    organism_declare_report(&o->declared, command, since);
+}
+
 void mkf_organism_gaps(struct mkf_organism *o)
 {
     o->declared.author.gap = organism_rule;

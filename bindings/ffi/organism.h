@@ -75,6 +75,8 @@ void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16
 void mkf_organism_ordered(struct mkf_organism *o, bool is_source);
 /** The map or stream that was declared last has that enum mk_closure, from that revision on. */
 void mkf_organism_closed(struct mkf_organism *o, uint32_t closure, uint16_t since);
+/** Adds a struct coa_report. With NULL it adds none, but still says that the list is complete. */
+void mkf_organism_report(struct mkf_organism *o, const char *command, uint16_t since);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
 /** Returns the signal that the node's thread gets, repeatedly, while a rule is over a limit. Handle

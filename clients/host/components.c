@@ -8,6 +8,7 @@
 #include "known_services.h"
 
 #include "compute/admission.h"
+#include "organism/reports.h"
 #include "wasm/module.h"
 
 #include <coalition/bind.h>
@@ -301,14 +302,19 @@ static int components_open_service(struct adding *a, const struct coa_service *s
 /* A stored committee keeps its file, whatever that omits. A rotation checks the files of a release.
  */
 static int components_check_choices(const struct adding *a, const struct coa_chooser *c,
+                                    const struct coa_service *service,
                                     const struct mk_roster *first, struct mk_str name,
                                     struct mk_fault *fault)
 {
+    struct mk_fault why;
+
     if (a->use.founds_at == NULL || a->use.released || a->c->replica ||
         !mk_roster_has(first, mk_network_peer(a->use.net)) ||
         mk_hosted_has_log(a->use.node, &first->deployment) ||
         mk_node_has_freed(a->use.node, &first->deployment))
         return 0;
+    if (organism_check_driver_admitted(service, c->acl, first->peers, &why) != 0)
+        return mk_fault_from(fault, MK_EINVALID, &why, "%.*s: %s", (int)name.n, name.p, why.text);
     return coa_choices_check_new(c, name, a->use.founds_at, fault);
 }
 
@@ -379,7 +385,7 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     if (rv == 0)
         rv = components_check_choices(a,
                                       (const struct coa_chooser[]){coa_chooser_of_module(f, kind)},
-                                      &roster, o->label, fault);
+                                      NULL, &roster, o->label, fault);
     if (rv == 0)
         rv = components_follow(a, f, o->acl, fault);
     if (rv == 0)
@@ -521,7 +527,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
         o->label = f->config.name;
         o->content_hash = ids.content_hash;
         o->acl = &f->config.acl;
-        rv = components_check_choices(a, &chooser, &roster, o->label, fault);
+        rv = components_check_choices(a, &chooser, f->service, &roster, o->label, fault);
         if (rv == 0)
             rv = components_know_others(a, f, fault);
         if (rv == 0)

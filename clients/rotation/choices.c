@@ -2,6 +2,9 @@
  * the old file omitted may stay omitted, so that a stored committee can still change a setting. */
 #include "rotation/internal.h"
 
+#include "organism/reports.h"
+
+#include <internal/access.h>
 #include <internal/choices.h>
 
 static int choices_check_trust(const struct coa_chooser *c, struct mk_fault *reterr)
@@ -21,6 +24,27 @@ static bool choices_chooser_of(struct coa_chooser *ret, const struct coa_part *p
     return true;
 }
 
+/* A list that exists already may have admitted the hosts in its log. */
+static int choices_check_driver(const struct rotation_move *m, struct mk_fault *reterr)
+{
+    const struct coa_part *old = m->change.before;
+    const struct coa_component *new = &m->change.after->component;
+
+    if (new->organism == NULL ||
+        (old != NULL && mk_acl_first_writers(old->component.reference.acl) != NULL))
+        return 0;
+    return organism_check_driver_admitted(new->organism->service, new->reference.acl,
+                                          new->reference.roster.peers, reterr);
+}
+
+static int choices_refuse(struct rotation *r, const struct rotation_move *m,
+                          const struct mk_fault *why)
+{
+    return mk_fault_from(r->fault, MK_EINVALID, why,
+                         "nothing was changed, because of the new %s: %s",
+                         m->change.after->ref.role.p, why->text);
+}
+
 int rotation_check_choices(struct rotation *r)
 {
     static int (*const checks[])(const struct coa_chooser *, struct mk_fault *) = {
@@ -36,10 +60,10 @@ int rotation_check_choices(struct rotation *r)
             continue;
         for (size_t i = 0; i < (coa_choices_are_local(&new, NULL) ? 1 : MK_COUNT(checks)); i++) {
             if (checks[i](&new, &why) != 0 && (!has_old || checks[i](&old, NULL) == 0))
-                return mk_fault_from(r->fault, MK_EINVALID, &why,
-                                     "nothing was changed, because of the new %s: %s",
-                                     m->change.after->ref.role.p, why.text);
+                return choices_refuse(r, m, &why);
         }
+        if (choices_check_driver(m, &why) != 0)
+            return choices_refuse(r, m, &why);
     }
     return 0;
 }

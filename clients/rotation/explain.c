@@ -468,7 +468,8 @@ static void explain_writers(struct explaining *x, const struct rotation_move *m)
     if (first == NULL)
         return;
     mk_buf_put_str(
-        x->out, "  its log lists the writers; a host or its driver writes only if it is listed\n");
+        x->out,
+        "  its log lists the writers; an unlisted host can send only its driver's reports\n");
     explain_peers(x, "first writer", first, &(struct mk_peer_list){0});
 }
 

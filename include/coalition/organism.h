@@ -115,8 +115,8 @@ bool coa_io_sleep(struct coa_io *io, uint64_t ms);
 bool coa_io_leads(struct coa_io *io);
 /** Commits a command in this member's name, and blocks until it is applied. ret_answer may be NULL;
  * what it points to is lent from a, which may be NULL if it has no pointers. MK_EREFUSED with the
- * rule; MK_ECLOSED: the node stops. After any error but a refusal, the command may or may not have
- * been applied. */
+ * rule; MK_EINVALID: `reports` omits it; MK_ECLOSED: the node stops. After any other error, the
+ * command may or may not have been applied. */
 int coa_io_execute(struct coa_io *io, void *ret_answer, unsigned command, const void *input,
                    struct mk_arena *a, struct mk_fault *reterr);
 /** The same for a query, which reads this member's state. */
@@ -169,6 +169,13 @@ struct coa_description {
     const char *name, *text;
 };
 
+/** A command that the driver sends. Every present host may send it, even if the ACL does not list
+ * that host. A host needs to be listed for any other command. */
+struct coa_report {
+    const char *command; /* its name */
+    uint16_t since;      /* the revision that made it a report, if the command is older */
+};
+
 /** Only `type` and one surface are required. */
 struct coa_organism {
     const char *type;  /* of [content] in its file */
@@ -192,6 +199,11 @@ struct coa_organism {
     coa_rule *gap;
     /** For its clients; the list ends with a zero. May be NULL. */
     const struct coa_description *descriptions;
+#ifndef __wasm__ /* a module has no driver */
+    /** All commands that the driver sends; the list ends with a zero, and may have nothing else. If
+     * it is NULL, the driver can send only what the ACL lets its host send. */
+    const struct coa_report *reports;
+#endif
 };
 #define COA_COMMANDS(array) .commands = (array), .n_commands = MK_COUNT(array)
 #define COA_QUERIES(array) .queries = (array), .n_queries = MK_COUNT(array)

@@ -3,8 +3,9 @@
  *
  * The first line is "revision", a tab and a number. Each other line has six fields with tabs
  * between them: kind, name, since, tag, layout and the layout of the answer. The tag of a closed
- * surface is "Closed@" or "OwnKey@", and the revision that closed it. A description that was
- * made from a handshake of 0.4.0 has "?" as its revision, no `since` and no sources. */
+ * surface is "Closed@" or "OwnKey@", and the revision that closed it. That of a report is "Report@"
+ * and the revision that made it one. A description that was made from a handshake of 0.4.0 has "?"
+ * as its revision, no `since` and no sources. */
 #ifndef INTERNAL_DESCRIPTION_H
 #define INTERNAL_DESCRIPTION_H
 

@@ -25,6 +25,7 @@ void organism_declared_done(struct organism_declared *o)
     mk_buf_done(&o->commands);
     mk_buf_done(&o->queries);
     mk_buf_done(&o->sources);
+    mk_buf_done(&o->reports);
     mk_arena_done(&o->arena);
 }
 
@@ -181,6 +182,17 @@ void organism_declare_closed(struct organism_declared *o, uint32_t closure, uint
     last->closed_since = since;
 }
 
+void organism_declare_report(struct organism_declared *o, const char *command, uint16_t since)
+{
+    const struct coa_report report = {declared_text(o, command), since}, end = {};
+
+    if (o->reports.n > 0 && !o->is_used)
+        o->reports.n -= sizeof end;
+    if (command != NULL)
+        declared_add(o, &o->reports, &report, sizeof report);
+    declared_add(o, &o->reports, &end, sizeof end);
+}
+
 int organism_declared_finish(struct organism_declared *o, struct mk_fault *reterr)
 {
     struct coa_organism *a = &o->author;
@@ -197,5 +209,6 @@ int organism_declared_finish(struct organism_declared *o, struct mk_fault *reter
     a->n_queries = (unsigned)(o->queries.n / sizeof *a->queries);
     a->sources = (const void *)o->sources.p;
     a->n_sources = (unsigned)(o->sources.n / sizeof *a->sources);
+    a->reports = (const void *)o->reports.p;
     return 0;
 }

@@ -10,6 +10,7 @@ struct organism_declared {
     struct coa_organism author;
     coa_rule *rule;                                  /* for every kind */
     struct mk_buf specs, commands, queries, sources; /* arrays, while they grow */
+    struct mk_buf reports;                           /* likewise; empty, or ending with a zero */
     bool is_used;                                    /* any further change is a mistake */
     struct mk_fault mistake;
     struct mk_arena arena;
@@ -34,6 +35,7 @@ void organism_declare_adoption(struct organism_declared *o, uint16_t source_revi
                                uint16_t since);
 void organism_declare_ordered(struct organism_declared *o, bool is_source);
 void organism_declare_closed(struct organism_declared *o, uint32_t closure, uint16_t since);
+void organism_declare_report(struct organism_declared *o, const char *command, uint16_t since);
 
 /** Completes o->author for coa_organism_define(). MK_EINVALID with the last mistake. */
 int organism_declared_finish(struct organism_declared *o, struct mk_fault *reterr);

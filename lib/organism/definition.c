@@ -3,6 +3,7 @@
 #include "organism/driver.h"
 #include "organism/growth.h"
 #include "organism/guest.h"
+#include "organism/reports.h"
 
 #include <internal/about.h>
 #include <mosaik/text.h>
@@ -145,6 +146,8 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
         rv = definition_check_handlers(o->queries, o->n_queries, o->revision, reterr);
     if (rv == 0)
         rv = definition_check_descriptions(o, reterr);
+    if (rv == 0)
+        rv = organism_check_reports(o, reterr);
     return rv != 0 ? rv : organism_check_growth(o, reterr);
 }
 

@@ -1,5 +1,6 @@
 /* describe.c - an organism's layouts as text (internal/description.h). */
 #include "organism/growth.h"
+#include "organism/reports.h"
 
 #include <internal/closed.h>
 
@@ -21,11 +22,20 @@ static void describe_surface(struct mk_buf *out, const struct mk_surface_spec *s
     mk_buf_put_str(out, "\t\n");
 }
 
-static void describe_handlers(struct mk_buf *out, const char *kind, const struct coa_handler *v,
-                              unsigned n, uint16_t revision)
+static void describe_handlers(struct mk_buf *out, const struct organism *o, enum organism_kind kind,
+                              uint16_t revision)
 {
-    for (const struct coa_handler *h = v; n > 0 && h->since <= revision; h++, n--) {
-        describe_begin(out, kind, h->name, h->since);
+    const bool is_query = kind == ORGANISM_QUERY;
+    const struct coa_handler *h = is_query ? o->author->queries : o->author->commands;
+    unsigned n = is_query ? o->author->n_queries : o->author->n_commands;
+
+    for (; n > 0 && h->since <= revision; h++, n--) {
+        const uint32_t reported =
+            is_query ? ORGANISM_NO_REPORT : organism_report_since(o->author, h);
+
+        describe_begin(out, is_query ? "query" : "command", h->name, h->since);
+        if (reported <= revision)
+            mk_buf_printf(out, "Report@%u", (unsigned)reported);
         mk_buf_put_u8(out, '\t');
         mk_layout_at(out, organism_type_or_empty(h->input), revision);
         mk_buf_put_u8(out, '\t');
@@ -99,8 +109,8 @@ void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_
                           mk_closing_revision(&a->specs[i]));
         describe_surface(out, &a->specs[i], revision);
     }
-    describe_handlers(out, "command", a->commands, a->n_commands, revision);
-    describe_handlers(out, "query", a->queries, a->n_queries, revision);
+    describe_handlers(out, o, ORGANISM_COMMAND, revision);
+    describe_handlers(out, o, ORGANISM_QUERY, revision);
     for (unsigned since = 0; a->n_sources > 0 && since <= revision; since++)
         describe_sources(out, o, since, revision);
 }

@@ -4,6 +4,7 @@
  * end down when it is finished. The thread is not one of the loop's workers, because it never ends.
  */
 #include "organism/driver.h"
+#include "organism/reports.h"
 
 #include <internal/duties.h>
 #include <internal/os.h>
@@ -120,6 +121,16 @@ static int io_request(struct coa_io *io, struct request *r)
     return r->done ? r->status : mk_fault(r->fault, MK_ECLOSED, "the node is stopping");
 }
 
+/* Under any ACL, so that a trial shows the author what real hosts would refuse. */
+static int io_check_declared(const struct organism *o, unsigned command, struct mk_fault *reterr)
+{
+    const struct coa_handler *h = organism_handler(o, ORGANISM_COMMAND, command);
+
+    if (o->author->reports == NULL || organism_report_since(o->author, h) != ORGANISM_NO_REPORT)
+        return 0;
+    return mk_fault(reterr, MK_EINVALID, "the driver sends %s; add that to its reports", h->name);
+}
+
 int organism_io_call(struct coa_io *io, struct mk_buf *ret_answer, enum organism_kind kind,
                      unsigned index, struct mk_bytes input, struct mk_fault *reterr)
 {
@@ -130,6 +141,8 @@ int organism_io_call(struct coa_io *io, struct mk_buf *ret_answer, enum organism
                         .answer = ret_answer,
                         .fault = reterr};
 
+    if (rv == 0 && kind == ORGANISM_COMMAND)
+        rv = io_check_declared(io->organism, index, reterr);
     if (rv == 0 && call.n > MK_COMMAND_MAX)
         rv = mk_fault(reterr, MK_EREFUSED, "command: it has over %u bytes", MK_COMMAND_MAX);
     if (rv == 0)

@@ -6,6 +6,7 @@
 #include "organism/growth.h"
 #include "organism/guard.h"
 #include "organism/queries.h"
+#include "organism/reports.h"
 #include "organism/state_limit.h"
 #include "organism/succession.h"
 
@@ -264,12 +265,17 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         organism_run_commit(r, a);
 }
 
+static uint64_t machine_index_of(uint64_t tag)
+{
+    return tag >= MK_FULL_ANSWER_TAG ? tag - MK_FULL_ANSWER_TAG : tag;
+}
+
 /* A command of a later revision is refused in the same words as by a build that lacks it. */
 static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t tag,
                          struct mk_reader in)
 {
     const bool full = tag >= MK_FULL_ANSWER_TAG;
-    const uint64_t index = full ? tag - MK_FULL_ANSWER_TAG : tag;
+    const uint64_t index = machine_index_of(tag);
     const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, index);
     const void *input;
 
@@ -445,6 +451,14 @@ static int machine_apply_test_source(struct organism_machine *m, struct mk_apply
     return 0;
 }
 
+static bool machine_is_report(const struct organism_machine *m, uint64_t tag)
+{
+    const struct coa_handler *h =
+        organism_handler(m->organism, ORGANISM_COMMAND, machine_index_of(tag));
+
+    return h != NULL && organism_report_since(m->organism->author, h) <= m->base.revision;
+}
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct organism_machine *m = organism_machine_of(base);
@@ -462,7 +476,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
                              "starting: the members have not agreed on the time yet; try again");
     if (tag == ORGANISM_TAG_APPROVE && m->organism->n_modules > 0)
         return organism_succession_approve(m, a, in);
-    if (mk_apply_require_writer(a) != 0)
+    /* The runtime has refused every sender that is neither a writer nor on the roster. */
+    if (!machine_is_report(m, tag - m->organism->first_tag) && mk_apply_require_writer(a) != 0)
         return MK_EREFUSED;
     organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_COMMAND);
     r.context.sender = mk_apply_sender(a);

@@ -322,9 +322,10 @@ static bool description_is_ordered(const struct description_member *m)
     return mk_str_starts(mk_str_of(m->noun), "ordered");
 }
 
-static void description_compare_closures(struct description_comparison *c,
-                                         const struct description_place *at, const char *name,
-                                         struct mk_str was, struct mk_str is)
+/* A surface is closed, or a command becomes a report, only by a revision. */
+static void description_compare_marks(struct description_comparison *c,
+                                      const struct description_place *at, const char *name,
+                                      struct mk_str was, struct mk_str is)
 {
     const unsigned next = (unsigned)c->revision + 1;
     struct mk_str since = is;
@@ -332,7 +333,13 @@ static void description_compare_closures(struct description_comparison *c,
     (void)description_cut(&since, '@');
     if (mk_str_eq(was, is) || c->unmarked || (was.n == 0 && description_number(since) >= next))
         return;
-    if (was.n == 0)
+    if (was.n == 0 && at->group == IN_COMMANDS)
+        description_report(c, at, mk_arena_printf(&c->arena, "%s was not a report", name),
+                           mk_arena_printf(&c->arena,
+                                           "give the report since = %u, and set the revision to %u",
+                                           next, next),
+                           false);
+    else if (was.n == 0)
         description_report(c, at, mk_arena_printf(&c->arena, "%s was open", name),
                            mk_arena_printf(&c->arena,
                                            "mark it Closed(%u) or OwnKey(%u) (closed_since = %u), "
@@ -373,8 +380,8 @@ static void description_compare_members(struct description_comparison *c,
                            mk_arena_printf(&c->arena, "%s came with revision %u, and now has %u",
                                            name, (unsigned)was->since, (unsigned)is->since),
                            "keep the revision that it had", false);
-    if (is_item && at.group == IN_SURFACES)
-        description_compare_closures(c, &at, name, was->tag, is->tag);
+    if (is_item && (at.group == IN_SURFACES || at.group == IN_COMMANDS))
+        description_compare_marks(c, &at, name, was->tag, is->tag);
     else if (!mk_str_eq(was->tag, is->tag))
         description_report(c, &at,
                            mk_arena_printf(&c->arena, "%s had the %s %s, and now has %s", name,

@@ -1,9 +1,8 @@
 """The owners change a listed organism's writers and its operator, each by one log entry."""
-import tomllib
 from pathlib import Path
 
 from live_bed import ask, checked, run
-from rotation_bed import WAIT, edit, fails
+from rotation_bed import WAIT, fails
 from started_bed import agree, main, start
 from writers_bed import OPERATOR, change, found, listed, peers, propose, writes
 
@@ -71,13 +70,4 @@ def absent_owner():
     checked('replay', 'north')
 
 
-def driver():
-    """`compose` lists the hosts only of an organism that has a driver"""
-    checked('new', 'organism', 'plain', '--lang', 'python')
-    edit('plain/plain.py', 'driven.py', ('    @query', '    def drive(self, io) -> None:\n        pass\n\n    @query'))
-    for script, keys in ('plain/plain.py', 1), ('driven.py', 3):
-        text = checked('compose', 'organism', 'plain', script, '--set', 'limit = 1', '--listed', *OPERATOR, '--hosts', 'north.host', 'south.host')
-        assert len(tomllib.loads(text)['acl'][0]['peers']) == keys, text
-
-
-main([founding, needs_a_quorum, mistakes, old_consent, new_operator, absent_owner, driver])
+main([founding, needs_a_quorum, mistakes, old_consent, new_operator, absent_owner])

@@ -5,6 +5,9 @@ test('organism_rules', executable('test_rules', 'test_rules.c', include_director
 test('organism_penalties', executable('test_penalties', 'test_penalties.c', include_directories: organisms_test_inc,
                                       dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+test('organism_reports', executable('test_reports', 'test_reports.c', include_directories: organisms_test_inc,
+                                    dependencies: [organisms_dep, organisms_beds]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 faulty_exe = executable('faulty', 'faulty.c', dependencies: program_dep)
 test('organism_check', python, args: [apart, files('test_determinism.py'), faulty_exe, counter_exe],
      env: [organisms_path], protocol: 'tap', suite: 'program', timeout: 600)

@@ -12,7 +12,7 @@
 #include "target.h"
 #include "toml_out.h"
 #include "known_services.h"
-#include "organism/definition.h"
+#include "organism/reports.h"
 
 #include <coalition/bind.h>
 #include <coalition/changes.h>
@@ -507,15 +507,6 @@ static int compose_edit_base(struct composing *c)
     return rv != 0 ? complain_from(STATUS_USAGE, &fault, "%s: %s", c->base, fault.text) : 0;
 }
 
-/* A driver sends its commands with its host's key. */
-static bool compose_lists_hosts(const struct composing *c)
-{
-    const struct organism *o =
-        c->hosts.listed && c->service != NULL ? organism_of(c->service) : NULL;
-
-    return o != NULL && o->author->driver != NULL;
-}
-
 static int compose_text(struct composing *c)
 {
     struct mk_fault fault;
@@ -525,8 +516,6 @@ static int compose_text(struct composing *c)
         status = compose_edit_base(c);
     else
         compose_begin(c);
-    for (size_t i = 0; compose_lists_hosts(c) && i < c->hosts.n; i++)
-        compose_hosts_admit(&c->hosts, &c->hosts.v[i].peer);
     if (status == 0 && !c->is_coalition)
         status = compose_hosts_apply(&c->hosts, &c->text);
     if (status == 0 && !c->is_coalition && compose_is_for_hosts(c) && !c->base_has_acl)
@@ -565,6 +554,25 @@ static void compose_warn_of_defaults(struct composing *c, const struct coa_coali
                  "--set 'randomness.sources = [...]' (organisms/randomness/README.md)");
 }
 
+static int compose_check_for_hosts(const struct composing *c, const struct coa_organism_file *f,
+                                   const char *name)
+{
+    const struct coa_chooser chooser = coa_chooser_of_organism(f);
+    struct mk_peer hosts[MK_ROSTER_MAX];
+    struct mk_fault fault;
+
+    for (size_t i = 0; i < c->hosts.n; i++)
+        hosts[i] = c->hosts.v[i].peer;
+    if (coa_choices_check_new(&chooser, mk_str_of(name), NULL, &fault) != 0)
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
+    if (organism_check_driver_admitted(c->service, chooser.acl,
+                                       (struct mk_peers){hosts, c->hosts.n}, &fault) != 0)
+        return complain_from(STATUS_USAGE, &fault,
+                             "%s: %s. Or --admit each host, which can then send every command",
+                             name, fault.text);
+    return 0;
+}
+
 /* The neutral form lets a program without the author's code read the file. */
 static int compose_check(struct composing *c)
 {
@@ -585,10 +593,8 @@ static int compose_check(struct composing *c)
         coa_neutral_put(&c->text, &organism, COA_FILE_MAX);
     if (rv == 0 && c->is_coalition)
         compose_warn_of_defaults(c, &coalition.config);
-    if (rv == 0 && !c->is_coalition && c->hosts.n > 0 &&
-        coa_choices_check_new((const struct coa_chooser[]){coa_chooser_of_organism(&organism)},
-                              mk_str_of(c->base != NULL ? c->base : name), NULL, &fault) != 0)
-        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
+    if (rv == 0 && !c->is_coalition && c->hosts.n > 0)
+        status = compose_check_for_hosts(c, &organism, c->base != NULL ? c->base : name);
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);
     if (rv != 0)

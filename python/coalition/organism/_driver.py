@@ -6,11 +6,11 @@ import ctypes
 import math
 import threading
 import time
-from typing import Iterator
+from typing import Any, Callable, Iterator, Optional
 
 from .._library import Closed, Refused, check, fail
 from ._definition import Definition
-from ._kinds import SOURCE, Refusal
+from ._kinds import COMMAND, SOURCE, Refusal
 from ._native import ANSWER_MAX, native
 from ._state import Context
 
@@ -67,6 +67,20 @@ class Driver:
     def __init__(self, connection: _Connection) -> None:
         self._connection = connection
 
+    @staticmethod
+    def reports[F: Callable[..., Any]](*commands: str, since: int = 0) -> Callable[[F], F]:
+        """Goes on drive(), and names all the commands that it sends, if any. A host's key can send only those.
+        since: the revision that made them reports, if they are older. Repeat the decorator for each revision."""
+        if not all(isinstance(name, str) for name in commands) or type(since) is not int or not 0 <= since < 2**16:
+            raise TypeError("write @Driver.reports('NAME', ...), with the names of commands, and perhaps since=REVISION")
+
+        def mark(drive: F) -> F:
+            if drive.__name__ != 'drive':
+                raise TypeError(f'@Driver.reports goes on drive(), not on {drive.__name__}()')
+            setattr(drive, '_reports', [*getattr(drive, '_reports', ()), *((name, since) for name in commands)])
+            return drive
+        return mark
+
     def sleep(self, seconds: float) -> bool:
         """False, at once, when the node stops: drive() must then return."""
         end = time.monotonic() + seconds
@@ -84,6 +98,16 @@ class Driver:
         """Whether this member is the leader. Two members may briefly both believe so."""
         with self._connection.borrow() as io:
             return bool(native.io_leads(io))
+
+
+def reports_of(definition: Definition) -> Optional[list[tuple[str, int]]]:
+    """Each report's name in the library, and its revision. None: the driver does not declare them."""
+    declared = getattr(getattr(definition.cls, 'drive'), '_reports', None)
+    variants = {rule.name: rule.variant for rule in definition.rules[COMMAND]}
+    for name, _ in declared or ():
+        if name not in variants:
+            raise TypeError(f'{definition.cls.__name__}.drive: the report {name!r} is not a @command')
+    return None if declared is None else [(variants[name], since) for name, since in declared]
 
 
 def run_driver(definition: Definition, io: int, content: bytes, settings: bytes) -> None:

@@ -42,6 +42,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_adopt': (None, [_A, c_uint16, c_uint16]),
     'organism_closed': (None, [_A, c_uint32, c_uint16]),
     'organism_ordered': (None, [_A, c_bool]),
+    'organism_report': (None, [_A, _S, c_uint16]),
     'organism_gaps': (None, [_A]),
     'organism_interpreted': (c_int, [_A, _A]),
     'organism_service': (c_int, [_A, POINTER(_A), _S]),

@@ -7,7 +7,7 @@ from typing import Optional
 from .._library import ERR_ROOM, OUT, MosaikError, handle, text
 from . import _limits
 from ._definition import Definition
-from ._driver import run_driver
+from ._driver import reports_of, run_driver
 from ._kinds import Refusal
 from ._native import DONE, DRIVER_CALLBACK, RULE_CALLBACK, native
 from ._rules import Rules, _c_text
@@ -22,12 +22,17 @@ class Service(Rules):
 
     def __init__(self, definition: Definition, in_node: bool = False) -> None:
         super().__init__(definition)
+        reports = reports_of(definition)
         self._in_node = in_node
         self.error: Optional[BaseException] = None
         self._callbacks = RULE_CALLBACK(self._run), DRIVER_CALLBACK(self._drive) if 'drive' in definition.hooks else None
         self.organism = native.organism_new(text(definition.type), text(definition.descriptions()), definition.revision,
                                             *self._callbacks, None)
         self._declare(definition)
+        if reports is not None:
+            native.organism_report(self.organism, None, 0)
+            for name, since in reports:
+                native.organism_report(self.organism, text(name), since)
         if in_node:
             _limits.enforce(self.organism, Service._run_rule.__code__)
         try:

@@ -95,5 +95,6 @@ fn main() -> ExitCode {
         .command(confirm)
         .query(next)
         .driver(report)
+        .reports(&["Confirm"])
         .main()
 }

@@ -48,8 +48,7 @@ pub struct Declarations {
     pub name: &'static str,
     /// The organism's description and then those of its parts, as `mkf_organism_new` takes them.
     pub about: String,
-    /// The kind and the name of the part that can be described next.
-    last: Option<(&'static str, &'static str)>,
+    last: Option<(&'static str, &'static str)>, // the kind and name of the part to describe next
     pub revision: u16,
     pub content: Option<String>,
     pub defaults: Option<String>,
@@ -59,8 +58,9 @@ pub struct Declarations {
     pub sources: Vec<Surface>,
     pub gaps: bool,
     pub has_driver: bool,
-    /// The commands, then the queries.
-    pub calls: [Vec<Call>; 2],
+    #[cfg(not(target_family = "wasm"))]
+    pub reports: Option<Vec<(&'static str, u16)>>,
+    pub calls: [Vec<Call>; 2], // the commands, then the queries
     pub mistakes: Vec<String>,
 }
 
@@ -432,4 +432,15 @@ impl<C: Value> Organism<C> {
 /// its text must not depend on the version of the compiler or of serde.
 fn input<I: Value>(bytes: &[u8]) -> Result<I, Refusal> {
     decode(bytes).map_err(|_| "input: a value is not valid for its type".into())
+}
+
+#[cfg(not(target_family = "wasm"))]
+impl<C: Value> Organism<C> {
+    /// Names all the commands that the [driver](Self::driver) sends, if any. From the present
+    /// revision on, every host may send these, even if the ACL does not list it.
+    pub fn reports(mut self, commands: &[&'static str]) -> Self {
+        let since = self.declared.revision;
+        self.declared.reports.get_or_insert_default().extend(commands.iter().map(|&c| (c, since)));
+        self
+    }
 }

@@ -105,6 +105,13 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
                 sys::mkf_organism_adopt(o, source_revision, since);
             }
         }
+        #[cfg(not(target_family = "wasm"))]
+        if let Some(reports) = &d.reports {
+            sys::mkf_organism_report(o, ptr::null(), 0);
+            for &(command, since) in reports {
+                sys::mkf_organism_report(o, lossy(command).as_ptr(), since);
+            }
+        }
         if d.gaps {
             sys::mkf_organism_gaps(o);
         }

@@ -67,6 +67,7 @@ unsafe extern "C" {
     pub fn mkf_organism_adopt(o: *mut Organism, source_revision: u16, since: u16);
     pub fn mkf_organism_closed(o: *mut Organism, closure: u32, since: u16);
     pub fn mkf_organism_ordered(o: *mut Organism, is_source: bool);
+    pub fn mkf_organism_report(o: *mut Organism, command: Text, since: u16);
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
