@@ -55,8 +55,15 @@ class Statement:
 
 
 @dataclass(frozen=True)
+class Enrolment:
+    """What a new customer's key signs. The ACL does not admit it yet, so it cannot consent with a command."""
+    organisation: u32
+    number: u32
+
+
+@dataclass(frozen=True)
 class KeyChange:
-    """What a new key signs. The ACL does not admit it yet, so it cannot consent with a command."""
+    """What a user's next key signs, for the same reason."""
     old: Peer
 
 
@@ -73,10 +80,10 @@ class Bank(Organism):
             self.users[clerk] = User(Role.CLERK, organisation, 0, 'clerk', self.today())
 
     @command
-    def enrol(self, key: Peer, number: u32, name: str) -> Account:
-        """A clerk opens an account in its own organisation. The index refuses a number that is taken."""
+    def enrol(self, key: Peer, number: u32, name: str, consent: bytes) -> Account:
+        """A clerk opens an account in its own organisation, for a key that has signed an Enrolment. The index refuses a number that is taken."""
         organisation = self.user(self.sender, Role.CLERK).organisation
-        self.check_is_new(key)
+        self.check_new_key(key, Enrolment(organisation, number), consent)
         if not 0 < len(name) <= 100:
             raise Refusal('name: give 1 to 100 characters')
         self.users[key] = User(Role.CUSTOMER, organisation, number, name, self.today())
@@ -103,9 +110,7 @@ class Bank(Organism):
     def change_key(self, key: Peer, consent: bytes) -> None:
         """Any user moves to another key that has signed a KeyChange, and the ACL stops admitting the old one."""
         user = self.user(self.sender, *Role)
-        if not crypto.verify(key, self.deployment, KeyChange(self.sender), consent):
-            raise Refusal('consent: the new key has not signed this change')
-        self.check_is_new(key)
+        self.check_new_key(key, KeyChange(self.sender), consent)
         del self.users[self.sender]
         self.users[key] = user
         if self.sender in self.balances:
@@ -142,7 +147,9 @@ class Bank(Organism):
         user = self.users[key]
         return Statement(Account(user.organisation, user.number), user.name, self.balances[key])
 
-    def check_is_new(self, key: Peer) -> None:
+    def check_new_key(self, key: Peer, change: Enrolment | KeyChange, consent: bytes) -> None:
+        if not crypto.verify(key, self.deployment, change, consent):
+            raise Refusal('consent: the new key has not signed this change')
         if key in self.users:
             raise Refusal('key: it is enrolled already')
 

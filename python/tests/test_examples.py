@@ -29,6 +29,15 @@ class Permit:
 
 
 class KeyChanges(unittest.TestCase):
+    def check_enrolment(self, client, enrolment, enrol):
+        """Enrols Alice and Bob."""
+        def consent(signer, name, number):
+            return crypto.sign(Replica.key(signer), client.deployment, enrolment(name, number))
+        for wrong in b'', consent('bob', 'Alice', 1), consent('alice', 'Bob', 2):
+            self.assertRaisesRegex(Refusal, 'has not signed', enrol, ALICE, 'Alice', 1, wrong)
+        enrol(ALICE, 'Alice', 1, consent('alice', 'Alice', 1))
+        enrol(BOB, 'Bob', 2, consent('bob', 'Bob', 2))
+
     def check(self, replica, change):
         """Alice and Bob are enrolled."""
         alice, new = replica.client('alice'), Replica.peer('new')
@@ -47,8 +56,8 @@ class KeyChanges(unittest.TestCase):
     def test_the_bank_needs_the_consent_of_the_new_key(self):
         replica = Replica(bank.Bank, content=bank.Content((Replica.peer('clerk'),), Replica.peer('auditor')))
         clerk = replica.client('clerk')
-        clerk.enrol(ALICE, 1, 'Alice')
-        clerk.enrol(BOB, 2, 'Bob')
+        self.check_enrolment(clerk, lambda name, number: bank.Enrolment(1, number),
+                             lambda key, name, number, consent: clerk.enrol(key, number, name, consent))
         clerk.deposit(1, Decimal(100))
         self.check(replica, bank.KeyChange)
         self.assertEqual(clerk.balances[Replica.peer('new')], 100)
@@ -58,8 +67,9 @@ class KeyChanges(unittest.TestCase):
         names = {'__name__': __name__, 'crypto': crypto, **{x.__name__: x for x in (dataclass, Map, Organism, Refusal, command)}, 'Peer': Peer}
         exec(source, names)  # noqa: S102
         replica = Replica(names['Club'])
-        replica.client('operator').enrol(ALICE, 'Alice')
-        replica.client('operator').enrol(BOB, 'Bob')
+        operator = replica.client('operator')
+        self.check_enrolment(operator, lambda name, number: names['Enrolment'](name),
+                             lambda key, name, number, consent: operator.enrol(key, name, consent))
         self.check(replica, names['KeyChange'])
 
 

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from consent_bed import consent
 from door_bed import PERSON, Child, Door, WebDoor
 from live_bed import ROOT
 from program import PROGRAM, run
@@ -204,8 +205,9 @@ def main() -> Any:
     auditor, clerk, bob = (must('key', 'new', f'{name}.key') for name in ('auditor', 'clerk', 'bob'))
     with organism('bank', 'bank.py', '--public', '--admit-map', 'users', '--set', f"auditor = '{auditor}'", '--set', f"clerks = ['{clerk}']"):
         server = follow_the_page()
-        for number, key in enumerate([Path('agent.id').read_text(encoding='utf-8'), bob], 1):
-            must('call', 'site', 'enrol', json.dumps({'key': key, 'number': number, 'name': 'A customer'}), '--key', 'clerk.key', '--timeout', PATIENCE)
+        for number, key, file in (1, Path('agent.id').read_text(encoding='utf-8'), 'agent/peer.key'), (2, bob, 'bob.key'):
+            customer = {'key': key, 'number': number, 'name': 'A customer', 'consent': consent('site', 'bank', file, 'Enrolment', 1, number)}
+            must('call', 'site', 'enrol', json.dumps(customer), '--key', 'clerk.key', '--timeout', PATIENCE)
         must('call', 'site', 'deposit', '{"number": 1, "amount": "100"}', '--key', 'clerk.key')
         return play([stock, approvals, schemas, slips, odd], server, go_on=True)
 

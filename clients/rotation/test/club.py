@@ -1,5 +1,13 @@
 """An organism whose rules decide who may use it, for the tests of the ACL clause `map`."""
+from dataclasses import dataclass
+
+from coalition import crypto
 from coalition.organism import Map, Organism, Peer, Refusal, command, query, u64
+
+
+@dataclass(frozen=True)
+class KeyChange:
+    old: Peer
 
 
 class Club(Organism):
@@ -17,7 +25,9 @@ class Club(Organism):
         del self.users[key]
 
     @command
-    def change_key(self, key: Peer) -> str:
+    def change_key(self, key: Peer, consent: bytes) -> str:
+        if key in self.users or not crypto.verify(key, self.deployment, KeyChange(self.sender), consent):
+            raise Refusal('the new key is enrolled already, or has not signed this change')
         self.users[key] = name = self.users[self.sender]
         del self.users[self.sender]
         return name

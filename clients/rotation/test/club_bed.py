@@ -3,6 +3,7 @@ import json
 import shutil
 from pathlib import Path
 
+from consent_bed import consent
 from live_bed import ask, run
 from rotation_bed import WAIT, key
 
@@ -30,7 +31,7 @@ def exercise(site: str) -> None:
     assert not visits(site, 'ann')
     call(site, 'operator', 'enrol', key=peers['ann'], name='ann')
     assert visits(site, 'ann')
-    assert call(site, 'ann', 'change-key', key=peers['bob']) == 'ann'
+    assert call(site, 'ann', 'change-key', key=peers['bob'], consent=consent(site, 'club', 'bob.key', 'KeyChange', peers['ann'])) == 'ann'
     assert visits(site, 'bob') and not visits(site, 'ann')
     call(site, 'operator', 'expel', key=peers['bob'])
     assert not visits(site, 'bob') and visits(site, 'operator')

@@ -12,16 +12,6 @@ from program import ROOT
 from tap import note
 
 EXAMPLE = Path(ROOT, 'examples/bank.py')
-CONSENT = '''
-import dataclasses, sys
-from coalition import Agent, crypto, read_key
-from coalition.organism import Peer
-
-site, key, old = sys.argv[1:]
-with Agent() as agent:
-    deployment = agent.bind_file(site, 'bank').wait(60).deployment
-print(crypto.sign(read_key(key), deployment, dataclasses.make_dataclass('KeyChange', [('old', Peer)], frozen=True)(old)).hex())
-'''
 
 
 def bank_opens(ops: Operators) -> None:
@@ -54,9 +44,7 @@ def customer_changes_key(ops: Operators) -> None:
     old, = person.devices
     person.devices = [people.new_device(person.account, type(old))]
     new, = person.devices
-    consent = people.machine.run('python3', '-c', CONSENT, people.handshake, new.key, old.peer)
-    assert consent.status == 0, consent
-    people.command(old, 'change_key', key=new.peer, consent=consent.out.strip())
+    people.command(old, 'change_key', key=new.peer, consent=people.consent(new, 'KeyChange', old.peer))
     people.check_refused(old)
     person.former.append(old)
     old.close()

@@ -10,6 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import consent_bed
 from bank import verdict
 from bank.auditor import Auditor
 from bank.devices import Device, HttpDevice, NodeDevice
@@ -136,10 +137,16 @@ class People:
 
     # --- work ---
 
+    def consent(self, device: Device, name: str, *fields: object) -> str:
+        signed = self.machine.run('python3', '-c', consent_bed.SCRIPT, self.handshake, 'bank', device.key, name, *map(str, fields))
+        assert signed.status == 0, signed
+        return signed.out.strip()
+
     def enrol(self, organisation: int, kind: type[Device]) -> Person:
         clerk, number = self.clerks[organisation - 1].devices[0], next(self.numbers)
         person = self.new_person((organisation, number), kind)
-        self.command(clerk, 'enrol', key=person.devices[0].peer, number=number, name=person.name)
+        self.command(clerk, 'enrol', key=person.devices[0].peer, number=number, name=person.name,
+                     consent=self.consent(person.devices[0], 'Enrolment', organisation, number))
         self.soon('a deposit', lambda: self.send(clerk, 'deposit', number=number, amount=self.amount(100_000)))
         return person
 
