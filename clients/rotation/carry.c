@@ -107,13 +107,14 @@ json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side
     return table;
 }
 
-/* The snapshot of an author's organism does not depend on its content, unless that names sources.
- * Whoever lacks the program cannot tell it from another service, but the nodes have the program,
- * and each makes the plan of a proposal again. */
-static bool carry_ignores_content(const struct coa_organism_file *f, const json_t *content)
+/* The snapshot of an author's organism does not depend on its content, apart from a composite's
+ * members and how they enrol. Whoever lacks the program cannot tell it from another service, but
+ * the nodes have the program, and each makes the plan of a proposal again. */
+static bool carry_same_key(const json_t *was, const json_t *is, const char *key)
 {
-    return carry_is_authored(f) && f->config.organisms.n + f->config.lattices.n == 0 &&
-           !web_has(content, "members") && !web_has(content, "enrol");
+    const json_t *old = json_object_get(was, key), *new = json_object_get(is, key);
+
+    return old == new || json_equal(old, new);
 }
 
 static const char *carry_content_obstacle(struct rotation *r, const struct coa_change *c)
@@ -123,14 +124,20 @@ static const char *carry_content_obstacle(struct rotation *r, const struct coa_c
     json_t *was = rotation_content_of(r, &r->before, c->before);
     json_t *is = rotation_content_of(r, &r->after, c->after);
     const bool fits =
-        carry_ignores_content(old, was) && carry_ignores_content(new, is) &&
+        carry_is_authored(old) && carry_is_authored(new) &&
         json_equal(json_object_get(was, "type"), json_object_get(is, "type")) &&
         coa_code_of(NULL, old->config.content) == coa_code_of(NULL, new->config.content);
+    const bool same_sources =
+        carry_same_key(was, is, "members") && carry_same_key(was, is, "enrol");
 
     json_decref(was);
     json_decref(is);
     if (!fits)
         return CARRY_UNFIT;
+    if (!same_sources)
+        return "its `members` or `enrol` change, so the old state would not fit; leave both as "
+               "they "
+               "are written, and change what it observes with `coalition enrol` and `dismiss`";
     return r->keeps >= ROTATION_KEEPS_CHANGED
                ? NULL
                : "only a proposal carries it to other settings; add --propose";

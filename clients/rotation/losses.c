@@ -51,23 +51,26 @@ static int losses_refuse_emptying(struct rotation *r, const struct rotation_move
 
     if (r->proposal != NULL || r->keeps == ROTATION_KEEPS_NONE ||
         rotation_phase(r) != ROTATION_PHASE_NEW)
-        return mk_fault(r->fault, MK_EREFUSED,
-                        "the rotation in %s leaves the data of %s behind, so it goes on only with "
-                        "--empty; to keep the data, %s",
-                        r->o->folder, name,
-                        r->proposal != NULL ? "repeat the command with --withdraw"
-                                            : "abandon it (docs/reference/manual-consent.md)");
+        return mk_fault(
+            r->fault, MK_EREFUSED,
+            "the rotation in %s was begun to leave the data of %s behind, so it does not "
+            "go on with this command; to keep the data, %s",
+            r->o->folder, name,
+            r->proposal != NULL ? "repeat the command with --withdraw"
+                                : "abandon it (docs/reference/manual-consent.md)");
     if (obstacle != NULL)
         return mk_fault(r->fault, MK_EREFUSED,
                         "the data of %s cannot be kept, so nothing was changed: %s", name,
                         obstacle);
-    return mk_fault(r->fault, MK_EREFUSED,
-                    "the records of %s cannot be kept under a new fingerprint, so nothing was "
-                    "changed; %s",
-                    name,
-                    losses_carries_any(r)
-                        ? "rotate the organisms by themselves first, which keeps the fingerprint"
-                        : "only a rotation with --empty gives them up");
+    return mk_fault(
+        r->fault, MK_EREFUSED,
+        "the records of %s cannot be kept under a new fingerprint, so nothing was "
+        "changed; %s",
+        name,
+        losses_carries_any(r)
+            ? "rotate the organisms by themselves first, which keeps the fingerprint"
+            : "undo the edit that changes it (docs/reference/rotations.md), or start the new "
+              "coalition beside this one");
 }
 
 int rotation_check_losses(struct rotation *r)

@@ -237,11 +237,12 @@ static int withdraw_check_losses(struct rotation *r)
             MK_TRY(rotation_await(r, &m->change.after->component.reference, withdraw_may_run,
                                   &may_run));
         if (may_run)
-            return mk_fault(r->fault, MK_EREFUSED,
-                            "the new %s may have acknowledged writes, so nothing was withdrawn; to "
-                            "keep them, let the rotation finish. --dry-run counts them, and only "
-                            "--accept-loss drops them",
-                            m->change.after->ref.role.p);
+            return mk_fault(
+                r->fault, MK_EREFUSED,
+                "the new %s may have acknowledged writes, so nothing was withdrawn; to "
+                "keep them, let the rotation finish, and then rotate again. --dry-run counts "
+                "them",
+                m->change.after->ref.role.p);
     }
     return 0;
 }

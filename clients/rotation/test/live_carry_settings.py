@@ -4,7 +4,8 @@ from pathlib import Path
 
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, edit, fails, key
-from started_bed import agree, init, main, rotate, start_all
+from started_bed import agree, init, main, rotate, start, start_all
+from tap import until
 
 OWNERS = 'north', 'south', 'east'
 OPERATOR = '--key', 'operator.key'
@@ -82,4 +83,28 @@ def unfit() -> None:
         fails(1, 'would not fit', 'rotate', old, new, *OPERATOR, '-o', 'unfit', '--propose', '--dry-run')
 
 
-main([founding, refusals, kept, revised, unfit])
+def composite() -> None:
+    """a composite keeps its data and its place in its source, so it neither repeats nor misses an item"""
+    edit('pledges/pledges.py', 'mirror.py', ("type='pledges'", "type='mirror'"), ('command, query', 'command, observe, query'),
+         ('    @query', "    @observe('source', 'added')\n    def seen(self, item: Added) -> None:\n"
+                        '        self.totals[item.name] = self.total(item.name) + min(item.amount, self.content.limit)\n\n    @query'))
+    checked('compose', 'organism', 'source', './pledges', '--set=limit = 100', '--public', *OPERATOR, '--hosts', *init('port'), '-o', 'source.toml')
+    start('source.toml', '--dir', 'port', '--program', 'pledges/pledges.py', '--wait')
+    checked('deploy', 'source.toml', '-c', 'source', *OPERATOR, '-o', 'source.deployment')
+    init('west')
+    for limit in 1, 20:
+        checked('compose', 'organism', 'mirror', 'mirror.py', 'source=source.toml', f'--set=limit = {limit}', *OPERATOR, '--hosts', 'west.host',
+                '-o', f'mirror-{limit}.toml')
+    start('mirror-1.toml', '--dir', 'west', '--program', 'mirror.py', '--wait')
+    checked('enrol', 'mirror-1.toml', 'mirror', 'source.deployment', *OPERATOR, *WAIT)
+
+    def add_and_expect(total: int) -> None:
+        checked('call', 'source.toml', 'add', '{"name": "ann", "amount": 50}', *OPERATOR, *WAIT)
+        until(lambda: int(checked('call', 'mirror-1.toml', 'total', '{"name": "ann"}', *OPERATOR, *WAIT)) == total, f'a total of {total}')
+
+    add_and_expect(1)
+    rotate(['west'], 'west', 'mirror-20.toml', '--propose', *OPERATOR, '-o', 'october')
+    add_and_expect(21)
+
+
+main([founding, refusals, kept, revised, unfit, composite])

@@ -40,7 +40,8 @@ def unasked(h):
     fails(2, 'without its data', 'retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--key', 'operator.key')
     edit('0.toml', 'ticks.toml', ('[atlas]', f'[almanac]\ninstance = "t"\n{h.committee}[atlas]'))
     renewed = rotation('ticks.toml', edit('ticks.toml', 'ticks-2.toml', ('"one"', '"two"')), '--dry-run')
-    fails(1, 'the records of almanac cannot be kept', *renewed)
+    status, _, err = run(*renewed)
+    assert status == 1 and 'the records of almanac cannot be kept' in err and '--empty' not in err, err
     checked(*renewed, '--empty')
     fails(1, 'lacks the module almanac', *rotation('ticks.toml', '0.toml', '--dry-run'))
     checked(*rotation('ticks.toml', '0.toml', '--dry-run', '--retire', 'almanac'))
@@ -52,7 +53,8 @@ def no_chronicle(h):
         said = checked(*ROTATE, '--notes', 'Move today.', *last)
         assert 'no Chronicle' in said and '--notes' in said and 'berths starts empty' in said, said
     assert 'no Chronicle' not in checked(*rotation('0.toml', edit('0.toml', '1.toml', ('"one"', '"two"')), '--dry-run'))
-    fails(1, 'goes on only with --empty', *rotation('old.toml', 'new.toml'))
+    status, _, err = run(*rotation('old.toml', 'new.toml'))
+    assert status == 1 and 'was begun to leave the data of berths behind' in err and '--empty' not in err, err
     fails(2, 'no Chronicle', 'advise', 'old.toml', 'Hello.', '--key', 'operator.key')
 
 

@@ -48,7 +48,8 @@ def running_successor() -> None:
     checked('atlas', 'publish', 'tides/handshake', *CARD)
     writes = lost_writes(checked('rotate', *words, '--withdraw', '--dry-run', *WAIT))
     checked('host', 'stop', 'east')
-    fails(1, 'nothing was withdrawn', 'rotate', *words, '--withdraw', *WAIT)
+    status, _, err = run('rotate', *words, '--withdraw', *WAIT)
+    assert status == 1 and 'nothing was withdrawn' in err and '--accept-loss' not in err, err
     checked('atlas', 'publish', 'tides/handshake', *CARD)
     said = checked('rotate', *words, '--withdraw', '--accept-loss', *WAIT)
     assert 'still accepts' not in said and lost_writes(said) >= writes > earlier, (said, writes, earlier)  # the Atlas writes by itself too
