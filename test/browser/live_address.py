@@ -27,7 +27,7 @@ def restart(h: Hosts, host: str) -> None:
 
 def listed(h: Hosts) -> None:
     """without an address it lists the plain one, and says what is missing"""
-    h.found(HOSTS, '--listed')
+    h.found(HOSTS, '--listed', '--readers')
     done = run('host', 'address', 'a')
     assert done.out == f'127.0.0.1:{h.port["a"]}\n' and 'no wss:// address' in done.err, done
     assert ask('host', 'address', 'a')['wss'] is None
@@ -86,10 +86,11 @@ def comments(_: Hosts) -> None:
 
 
 def admit_all(_: Hosts) -> None:
-    """`rotate --admit all` lets a stranger write, and keeps the data and the addresses"""
+    """`rotate --admit all` lets a stranger read and write a private organism, and keeps the data and the addresses"""
     must('key', 'new', 'stranger.key')
     must('put', 'a', 'old', 'kept', '--key', 'operator.key')
     assert run('put', 'a', 'new', 'written', '--key', 'stranger.key').status != 0
+    assert run('get', 'a', 'old').status != 0
     assert 'coalition rotate NODE' in run('writers', 'a', '--admit', 'all').err
     rotate = 'rotate', 'a', '--admit', 'all', '--key', 'operator.key', '--detach', '-o'
     must(*rotate, 'open')

@@ -119,7 +119,9 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .text = d->add.v, .count = &d->add.n, .max = DRAFT_REPEATS_MAX},
         {"remove", 0, "ROLE", "Propose to drop this member from the list; may be repeated",
          .text = d->remove.v, .count = &d->remove.n, .max = DRAFT_REPEATS_MAX},
-        {"admit", 0, "PEER", "Propose to admit this peer, or everybody with `all`; may be repeated",
+        {"admit", 0, "PEER",
+         "Propose to admit this peer, or with `all` to let everybody read and write; may be "
+         "repeated",
          .text = d->admit.v, .count = &d->admit.n, .max = DRAFT_REPEATS_MAX},
         {"exclude", 0, "PEER", "Propose to remove this peer from an ACL; may be repeated",
          .text = d->exclude.v, .count = &d->exclude.n, .max = DRAFT_REPEATS_MAX},

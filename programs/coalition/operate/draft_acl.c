@@ -36,9 +36,10 @@ int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *
     if (named != NULL)
         *ret = named->peer;
     else if (strcmp(word, "all") == 0)
-        return mk_fault(reterr, MK_EINVALID,
-                        "all is not a peer id; to let everybody write, run `coalition rotate NODE "
-                        "--component NAME --admit all --key KEY -o DIR`, and name no other key");
+        return mk_fault(
+            reterr, MK_EINVALID,
+            "all is not a peer id; to let everybody read and write, run `coalition rotate NODE "
+            "--component NAME --admit all --key KEY -o DIR`, and name no other key");
     else if (mk_peer_unhex(ret, trimmed) != 0)
         return mk_fault(reterr, MK_EINVALID,
                         "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
@@ -201,7 +202,8 @@ static int draft_admit_map(struct drafting *x)
     return rv;
 }
 
-/** Removes the clauses that name writers. Any other is a decision that the option does not undo. */
+/** Removes the clauses that name writers, and `readers`, which would admit the same keys. Any other
+ * is a decision that the option does not undo. */
 static int draft_admit_all(struct drafting *x, const char *table, const char *name)
 {
     json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault);
@@ -214,7 +216,8 @@ static int draft_admit_all(struct drafting *x, const char *table, const char *na
     while (rv == 0 && i-- > 0) {
         const char *kind = text_at(json_array_get(acl, i), "require");
 
-        if (strcmp(kind, "peers") != 0 && strcmp(kind, "listed") != 0 && strcmp(kind, "map") != 0)
+        if (strcmp(kind, "peers") != 0 && strcmp(kind, "listed") != 0 && strcmp(kind, "map") != 0 &&
+            strcmp(kind, "readers") != 0)
             rv = mk_fault(&x->fault, MK_EINVALID,
                           "the ACL of %s has the clause `%s`, which --admit all does not remove; "
                           "copy the file, edit `acl` in the copy, and run `coalition rotate OLD "
