@@ -6,6 +6,7 @@
 #include "gateway/calls/rollback.h"
 #include "membership/membership.h"
 
+#include <internal/bond_records.h>
 #include <internal/cause.h>
 #include <mosaik/clock.h>
 #include <mosaik/consistency.h>
@@ -15,8 +16,9 @@
 
 #define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
 #define RESUMING_POLL_MS 5u
-#define SILENT_MS 7000u         /* members renew a followed head every 5 s */
-#define LAG_COMMITS 1024u       /* a ref that is so far ahead of our copy is waited for */
+#define SILENT_MS 7000u   /* members renew a followed head every 5 s */
+#define LAG_COMMITS 1024u /* a ref that is so far ahead of our copy is waited for */
+#define RECORDS_POLL_MS 5u
 #define LARGE_BYTES (32u << 10) /* of a download that is worth reporting */
 
 static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
@@ -55,6 +57,14 @@ static bool surfaces_fail_unbound(struct door_call *c, const struct door_compone
                      k->name);
 }
 
+/* An old handshake names a replaced deployment. The move to the present one would cancel a command,
+ * and a read would get old values. As in mk_bond_wait(), this takes at most half of the time. */
+static bool surfaces_awaits_records(struct door_call *c, const struct door_component *k)
+{
+    return k->hosted == NULL && door_extra(c, "held") == NULL && mk_bond_awaits_records(k->bond) &&
+           door_before(c, mk_min(c->elapsed_ms + RECORDS_POLL_MS, c->timeout_ms / 2));
+}
+
 bool door_need_bond(struct door_call *c, struct door_component *k)
 {
     struct mk_bond_status bond;
@@ -65,7 +75,7 @@ bool door_need_bond(struct door_call *c, struct door_component *k)
         return surfaces_fail_unbound(c, k);
     mk_bond_status(k->bond, &bond);
     if (bond.state == MK_BOND_READY)
-        return true;
+        return !surfaces_awaits_records(c, k);
     if (bond.state != MK_BOND_FAILED && door_before(c, c->limit_ms))
         return false;
     mk_bond_fault(k->bond, &c->fault);
@@ -202,6 +212,8 @@ bool door_need_part(struct door_call *c, struct door_surface *s, uint64_t from)
     status = door_follow_part(c->door, s, from);
     if (status == NULL)
         return surfaces_fail_unbound(c, s->component);
+    if (surfaces_awaits_records(c, s->component))
+        return false;
     door_rollback_detect(s);
     if (!door_rollback_check(c, s->component))
         return false;

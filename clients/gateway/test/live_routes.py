@@ -362,6 +362,14 @@ def watches_continue_across_rotations() -> None:
             assert resumed == [('reset', {'reason': 'history_gone'})] * (how == 'empty') + [event], str(resumed)[:500]
 
 
+def a_first_command_follows_an_old_handshake() -> None:
+    """A new gateway must not send it to a replaced deployment while it learns of the present one."""
+    rotate(['north'], 'north', '--admit', key('again'), '--key', 'operator.key', '-o', 'again')
+    for n in range(3):
+        with Gateway('site', '--dir', f'restarted-{n}', '--key', 'again.key') as new:
+            new.call('add', name='restarted')
+
+
 def the_openapi_document_is_the_handshakes() -> None:
     assert g.get('/openapi.json')['paths'] == json.loads(Path('site/openapi.json').read_bytes())['paths']
 
@@ -427,5 +435,6 @@ with running:
           a_watch_resumes_at_every_event, boundaries_lie_between_commands, boundaries_resume_at_every_event,
           a_write_outside_the_selection_can_be_awaited, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
+          a_first_command_follows_an_old_handshake,
           the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,
           the_document_has_limits_and_3_1_has_typed_keys, it_stops_with_open_watches], go_on=True)

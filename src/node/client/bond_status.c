@@ -7,6 +7,7 @@
 #include "node/request.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/bond_records.h>
 #include <internal/cause.h>
 #include <internal/following.h>
 #include <mosaik/distance.h>
@@ -221,6 +222,15 @@ static uint32_t bond_records_due_ms(struct mk_bond *b)
     if (b->records_due_ns == 0)
         b->records_due_ns = mk_clock(e) + mk_bond_patience_ms(b, BOND_RECORDS_MS, 3) * MK_MS;
     return mk_request_left(e, b->records_due_ns);
+}
+
+bool mk_bond_awaits_records(struct mk_bond *b)
+{
+    if (b->state != MK_BOND_READY)
+        return false;
+    if (bond_has_records(b))
+        b->records_due_ns = 1; /* a link that is dialed again brings no second wait */
+    return bond_records_due_ms(b) > 0;
 }
 
 bool mk_bond_is_settled(struct mk_bond *b)
