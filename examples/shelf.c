@@ -12,6 +12,7 @@
  * Every client is an agent with a fresh key. What it reads is covered by a certificate, signed by
  * a majority of the committee that shelf.toml names. Status: 0; 1 refused or absent; 2 wrong use
  * or file; 3 not in time, and of a write: not known. */
+#include <coalition/embedded.h>
 #include <coalition/file.h>
 #include <mosaik/collection.h>
 #include <mosaik/loop.h>
@@ -135,24 +136,16 @@ static void log_cb(void *arg, const struct mk_log_line *line)
     fprintf(stderr, "%s\n", line->text);
 }
 
-static void add_shelf(struct mk_node *node, const struct shelf *s, const char *how)
+static void add_shelf(struct mk_node *node, const struct shelf *s, const char *listen,
+                      const char *how)
 {
-    struct mk_component_options o = {.label = s->file.config.name,
-                                     .stable_id = s->ids.stable_id,
-                                     .content_hash = s->ids.content_hash,
-                                     .deployment = s->ids.organism_id,
-                                     .roster = &s->roster,
-                                     .addresses = s->addresses,
-                                     .n_addresses = s->file.notes.committee.n,
-                                     .acl = &s->file.config.acl,
-                                     .trust = s->file.notes.trust,
-                                     .found = strcmp(how, "--found") == 0,
-                                     .join = strcmp(how, "--join") == 0};
+    struct coa_member_options o = {
+        .listen = listen, .found = strcmp(how, "--found") == 0, .join = strcmp(how, "--join") == 0};
 
     /* Compare-and-set, history, proofs: a machine of nothing but collections has them all.
      * Rules of one's own are a machine of one's own: <mosaik/machine.h>, organisms/atlas. */
     o.machine = mk_collections_machine_new("shelf", 1, &stock, 1);
-    must(mk_node_add(node, &o, &fault), "component");
+    must(coa_node_add_organism(node, &s->file, &o, &fault), "component");
 }
 
 static int serve(const char *path, const char *how)
@@ -185,7 +178,7 @@ static int serve(const char *path, const char *how)
                                                 .failed_arg = &self},
                       &fault),
          "node");
-    add_shelf(node, &s, how);
+    add_shelf(node, &s, mk_arena_str(&arena, file.listen).p, how);
     mk_loop_run(self.loop);
 
     if (!self.failed)

@@ -1,6 +1,9 @@
 /* collections.c - components of collections, and their readers and writers (ffi.h). */
 #include "ffi/private.h"
 
+#include <coalition/file.h>
+#include <internal/choices.h>
+#include <internal/embedded.h>
 #include <mosaik/consistency.h>
 #include <string.h>
 
@@ -23,7 +26,8 @@ int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable
                       const char *deployment, const char *content, const char *const *addresses,
                       size_t n, struct mkf_surface *const *surfaces, size_t n_surfaces,
                       const uint8_t *acl, size_t acl_n, const char *retention, bool found,
-                      uint8_t trust, uint64_t trust_since, char *err)
+                      uint8_t trust, uint64_t trust_since, bool trusts_all, bool keeps_majority,
+                      bool journal, char *err)
 {
     struct mk_component_options o = {
         .label = mk_str_of(label), .n_addresses = n, .found = found, .trust = {trust, trust_since}};
@@ -32,6 +36,12 @@ int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable
     struct mk_retention retain;
     struct mk_roster roster;
     struct mk_str *texts = NULL;
+    /* An ACL in the caller's code is its choice of who reads and writes, whatever it admits. */
+    struct coa_notes notes = {.trust = o.trust,
+                              .choices = {trusts_all, keeps_majority,
+                                          acl_n > 0 ? COA_PUBLIC_WRITE : COA_PUBLIC_UNSTATED}};
+    const struct coa_chooser chooser = {&notes, &composition, .warnings = &(struct coa_warnings){}};
+    struct coa_contact *hosts;
     int rv;
 
     if (a->node == NULL)
@@ -57,11 +67,15 @@ int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable
     o.roster = &roster;
     o.addresses = texts;
     o.acl = &composition;
+    hosts = mk_arena_take(&a->arena, n * sizeof *hosts);
+    for (size_t i = 0; i < n; i++)
+        hosts[i] = (struct coa_contact){.address = texts[i]};
+    notes.committee = (struct coa_contacts){hosts, n};
     for (size_t i = 0; i < n_surfaces; i++)
         specs[i] = *mkf_spec(surfaces[i]);
     o.machine = mk_collections_machine_new(mk_arena_str(&a->arena, mk_str_of(label)).p, 1, specs,
                                            (unsigned)n_surfaces);
-    return mk_node_add(a->node, &o, mkf_fault(err));
+    return coa_node_add_chosen(a->node, &o, &chooser, a->listen, journal, mkf_fault(err));
 }
 
 /* --- writing --------------------------------------------------------------------------------- */

@@ -45,6 +45,7 @@ struct mkf_agent {
     struct credentials_attest *attest; /* NULL: it shows and verifies no quotes */
     struct mk_buf grown;               /* mkf_bound_grown() */
     bool bound_has_code;               /* mkf_bound_has_code() */
+    const char *listen;                /* of its node */
 };
 
 MKF const char *mkf_version(void);
@@ -303,13 +304,16 @@ MKF int mkf_json(struct mkf_agent *a, const char *type, const uint8_t *p, size_t
 
 /* --- components of collections (node.c) ------------------------------------------------------ */
 
-/** A member of a committee whose component is collections. acl: pc(AclComposition), or NULL: OPEN.
- * retention: as in a node's file ("7d, 512MiB"), or NULL: as declared. */
+/** A member of a committee whose component is collections. acl: pc(AclComposition), or NULL if the
+ * caller has stated none, which admits everybody. retention: as in a node's file ("7d, 512MiB"), or
+ * NULL: as declared. trusts_all and keeps_majority: the caller has stated these weaker settings.
+ * It refuses to found a committee that rests on an omission, as coa_node_add_organism() does. */
 MKF int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable_id,
                           const char *deployment, const char *content, const char *const *addresses,
                           size_t n, struct mkf_surface *const *surfaces, size_t n_surfaces,
                           const uint8_t *acl, size_t acl_n, const char *retention, bool found,
-                          uint8_t trust, uint64_t trust_since, char *err);
+                          uint8_t trust, uint64_t trust_since, bool trusts_all, bool keeps_majority,
+                          bool journal, char *err);
 
 /* --- collections ----------------------------------------------------------------------------- */
 

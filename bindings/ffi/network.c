@@ -92,6 +92,7 @@ static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const c
         return mk_network_open(a->loop, &a->net, &net, fault);
     if (seed == NULL || listen == NULL)
         return mk_fault(fault, MK_EINVALID, "an agent with components needs a key and an address");
+    a->listen = mk_arena_str(&a->arena, mk_str_of(listen)).p;
     rv = mk_node_open(a->loop, &a->node, &node, fault);
     if (rv == 0)
         a->net = mk_node_network(a->node);

@@ -206,7 +206,7 @@ _SIGNATURES = {
     'surface_free': (None, [_A]),
     'json': (c_int, [_A, _S, _S, c_size_t, POINTER(Bytes), _S]),
     'component_add': (c_int, [_A, _S, _S, _S, _S, POINTER(_S), c_size_t, POINTER(_A), c_size_t,
-                              _S, c_size_t, _S, c_bool, c_uint8, c_uint64, _S]),
+                              _S, c_size_t, _S, c_bool, c_uint8, c_uint64, c_bool, c_bool, c_bool, _S]),
     'write': (c_int, [_A, _A, _S, c_size_t, c_int, c_uint32, POINTER(c_uint64), POINTER(c_bool),
                       _S]),
     'collection_open': (c_int, [_A, POINTER(_A), _A, _S]),

@@ -210,10 +210,11 @@ def use_proxy(loop: int, url: Optional[str], close: Callable[[], None]) -> None:
 
 def _trust(trust: Optional[str], quorum: Optional[str], since: int) -> tuple[int, int]:
     """The fields of struct mk_trust."""
-    rule = {(None, None): 0, ('majority', None): 1, ('majority', 'two-thirds'): 2}.get((trust, quorum))
+    rule = {(None, None): 0, ('all', None): 0, ('majority', None): 1, ('majority', 'majority'): 1,
+            ('majority', 'two-thirds'): 2}.get((trust, quorum))
     if rule is None or not 1 <= since < 2**63 or (rule == 0 and since != 1):
-        raise ValueError('trust must be "majority"; with it, quorum may be "two-thirds" and '
-                         'trust_since an epoch')
+        raise ValueError('trust must be "majority" or "all"; with "majority", quorum may be '
+                         '"two-thirds" or "majority", and trust_since an epoch')
     return rule, since if rule else 0
 
 
@@ -449,23 +450,28 @@ class Agent:
                       members: Sequence[str], surfaces: Iterable[Surface],
                       acl: Optional[Acl] = None, retention: Optional[str] = None,
                       found: bool = True, trust: Optional[str] = None,
-                      quorum: Optional[str] = None, trust_since: int = 1) -> None:
+                      quorum: Optional[str] = None, trust_since: int = 1,
+                      journal: bool = True) -> None:
         """Runs a member of a committee whose component is these collections and streams.
 
         Each member is an agent of its own with components=True; `members` names them all,
         with addresses. acl: who may write. found: a first start. retention: to keep more of the
         past than the surfaces declare, as in a node's file: "7d", "200000 commits, 36h, 512MiB".
-        trust, quorum and trust_since are as for bind().
+        trust, quorum and trust_since are as for bind(). journal: a new member with a stream keeps
+        every change on its disk; without that, a stream loses its oldest items for good.
+
+        A first start needs `trust` from three members on, and `quorum` for five or seven. Off
+        loopback it needs `acl`; `Acl()` admits everybody.
         """
         listed = list(surfaces)
         for i, surface in enumerate(listed):
             judge('add_component', f'surfaces[{i}]', Surface, surface)
         handles = (ctypes.c_void_p * max(len(listed), 1))(*[s.handle for s in listed])
-        clauses = acl.encode() if acl else b''
+        clauses = acl.encode() if acl is not None else b''
         check(library.component_add, self.handle, text(label), text(stable_id),
               text(deployment), text(content), texts(members), len(members), handles,
               len(listed), clauses, len(clauses), text(retention), found,
-              *_trust(trust, quorum, trust_since))
+              *_trust(trust, quorum, trust_since), trust == 'all', quorum == 'majority', journal)
 
 
 def opening(init: F) -> F:

@@ -105,7 +105,7 @@ class Committee:
 
         def join(agent):
             agent.add_component(name, surfaces=surfaces or [surface(s) for s in SURFACES], acl=acl,
-                                retention=retention, **self.ids)
+                                retention=retention, **{'trust': 'all', **self.ids})
 
         self.threads = [
             Thread({'key': key, 'dir': os.path.join(folder, f'{name}-{i}'), 'components': True,

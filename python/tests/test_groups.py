@@ -68,7 +68,7 @@ class Live(Thread):
             agent.renew(m.tickets(self.i))
         for name, places in m.groups.items():
             if self.i in places:
-                agent.add_component(name, surfaces=[surface('words')], acl=m.acl, **m.ids(name))
+                agent.add_component(name, surfaces=[surface('words')], acl=m.acl, trust='all', **m.ids(name))
 
     def run(self):
         try:

@@ -259,6 +259,31 @@ class Served(OnCommittee):
                 node.terminate()
                 node.wait(PATIENCE)
 
+    def test_8_a_member_states_its_choices_and_keeps_a_journal(self):
+        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
+        own, events = f'{mosaik.peer_of(key)}@{address}', mosaik.Surface('stream', 'events', mosaik.codec.STR)
+
+        def add(member, name, members=(own,), surfaces=(events,), **more):
+            ids = dict.fromkeys(('stable_id', 'deployment', 'content'), mosaik.id_of(name))
+            member.add_component(name, members=members, surfaces=surfaces, **ids, **more)
+
+        def recorded(member):
+            return {c['component'] for c in member.status()['components'] if 'journal' in c}
+
+        with mosaik.Agent(key=key, dir='chosen', listen=address, components=True) as member:
+            three = [own, *(f'{mosaik.peer_of(mosaik.new_key())}@127.0.0.1:{free_port()}' for _ in range(2))]
+            self.assertRaisesRegex(mosaik.MosaikError, 'state trust', add, member, 'three', three)
+            self.assertRaisesRegex(mosaik.MosaikError, 'anybody could', add, member, 'far', [own, f'{"5a" * 32}@via-relay.invalid:1'])
+            add(member, 'new')
+            add(member, 'earlier', journal=False)
+            add(member, 'maps', surfaces=[self.bond.surface('notes')])
+            self.assertEqual(recorded(member), {'new'})
+            until(lambda: member.run(0.05) or all(c['applied'] for c in member.status()['components']), 'the first entries')
+        with mosaik.Agent(key=key, dir='chosen', listen=address, components=True) as member:
+            for name in 'new', 'earlier':
+                add(member, name, found=False)
+            self.assertEqual(recorded(member), {'new'})
+
     def test_9_a_member_whose_disk_takes_no_more_raises(self):
         key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
         ids = dict.fromkeys(('stable_id', 'deployment', 'content'), mosaik.id_of('full'))

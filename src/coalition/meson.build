@@ -9,6 +9,6 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
 mosaik_src += files('changes.c', 'edit.c')
 mosaik_src += files('amend.c', 'handshake_hosts.c', 'handshake_service.c')
 mosaik_src += files('fetch.c', 'members.c', 'published.c')
-mosaik_src += files('choices.c', 'contacts.c', 'hosts.c', 'unpinned.c')
+mosaik_src += files('choices.c', 'contacts.c', 'embedded.c', 'hosts.c', 'unpinned.c')
 mosaik_src += files('calls.c', 'call_defaults.c', 'call_values.c', 'code_key.c', 'neutral.c', 'sort_key_json.c')
 mosaik_src += files('about.c', 'history.c', 'handshake_usage.c', 'interfaces.c', 'kept.c', 'openapi.c', 'openapi_schema.c')

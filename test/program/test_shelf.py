@@ -8,6 +8,7 @@ Speaks TAP.
 import contextlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 
@@ -60,6 +61,19 @@ def refused(folder):
         assert shelf(folder, 'get', 'shelf.toml', 'pears')[0] == 1  # reading is open
         status, said = shelf(folder, 'set', 'shelf.toml', 'pears', '-', '1')
         assert status == 1 and re.search(r'clause 0|peer', said), said
+
+
+def omissions(folder):
+    """no committee is founded from a file that omits a choice"""
+    with serving(folder):
+        assert shelf(folder, 'add', 'shelf.toml', 'pears', '1')[0] == 0
+    shutil.rmtree(os.path.join(folder, next(name for name in os.listdir(folder) if os.path.isdir(os.path.join(folder, name)))))
+    with open(os.path.join(folder, 'shelf.toml'), encoding='utf-8') as f:
+        text = f.read()
+    others = ''.join(f'"{facts("key", "new", os.path.join(folder, f"{n}.key"))["peer"]}@127.0.0.1:{free_port()}", ' for n in (2, 3))
+    write(folder, 'shelf.toml', re.sub(r'(?m)^(committee *= \[)', r'\g<1>' + others, text))
+    status, said = shelf(folder, 'serve', 'shelf-1.toml', '--found')
+    assert status == 2 and 'state trust = "majority"' in said, said
 
 
 def orchard(folder, config, name='example.shelf'):
@@ -150,4 +164,4 @@ def wrong(folder):
     assert status == 2 and "shelf.toml:6:19: bad item of committee" in said, said
 
 
-main(many, refused, surfaces_are_shown, absence_is_proven, what_runs_there, wrong)
+main(many, refused, omissions, surfaces_are_shown, absence_is_proven, what_runs_there, wrong)

@@ -14,6 +14,7 @@
 #include "state/state_int.h"
 #include <internal/apply.h>
 #include <internal/room.h>
+#include <internal/embedded.h>
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>
 #include <mosaik/erasure.h>
@@ -695,4 +696,9 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
     for (unsigned i = 0; i < n && i < MK_SURFACES_MAX; i++)
         c->specs[i] = mk_surface_id(&specs[i], &MK_ZERO_ID);
     return &c->machine;
+}
+
+bool mk_machine_is_collections(const struct mk_machine *m)
+{
+    return m->ops->free == collections_free;
 }
