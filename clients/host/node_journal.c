@@ -42,32 +42,40 @@ static int journal_list_earlier(struct host_io *io, struct mk_bytes *ret, struct
 }
 
 /* With a node, it also stores them if nobody has yet, and if it knows them all. Only release 0.7.0
- * wrote node-wide readers, so they show a node's age even if its log is gone. */
-static struct coa_names journal_load_earlier(struct host_io *io, struct mk_node *node,
-                                             const char *config, const char *dir,
-                                             struct mk_journal_readers wide, struct mk_arena *a)
+ * wrote node-wide readers, so they show a node's age even if its log is gone. After an error, *ret
+ * has those that are known. */
+static int journal_load_earlier(struct host_io *io, struct coa_names *ret, struct mk_node *node,
+                                const char *config, const char *dir, bool has_wide_readers,
+                                struct mk_arena *a, struct mk_fault *reterr)
 {
     const char *path = mk_files_join(a, dir, MK_STR(NODE_JOURNAL_EARLIER_FILE));
-    struct mk_fault why = {{0}};
     struct mk_bytes text = {0};
     int rv = 0;
 
     if (io_has(io, path)) {
-        if (io_load(io, a, path, &text, &why) != 0)
-            io_warn(io, "%s", why.text);
-        return journal_parse_names(mk_bytes_str(text), a);
+        rv = io_load(io, a, path, &text, reterr);
+        if (rv != 0)
+            io_warn(io, "%s", reterr->text);
+        *ret = journal_parse_names(mk_bytes_str(text), a);
+        return rv;
     }
-    if (wide.is_public || wide.n > 0)
-        rv = journal_list_earlier(io, &text, NULL, config, a, &why);
+    if (has_wide_readers)
+        rv = journal_list_earlier(io, &text, NULL, config, a, reterr);
     else if (node != NULL ? mk_node_has_stored(node, NULL)
                           : io_has(io, mk_files_join(a, dir, MK_STR("log"))))
-        rv = journal_list_earlier(io, &text, node, config, a, &why);
-    if (node != NULL && (rv != 0 || mk_files_write(io->files, path, 0, text, &why) != 0))
+        rv = journal_list_earlier(io, &text, node, config, a, reterr);
+    if (node != NULL && (rv != 0 || mk_files_write(io->files, path, 0, text, reterr) != 0))
         io_log_warning(io, "journal",
                        "an organism that begins now will keep no journal after a restart, unless "
                        "the node file asks for one",
-                       why.text);
-    return journal_parse_names(mk_bytes_str(text), a);
+                       reterr->text);
+    *ret = journal_parse_names(mk_bytes_str(text), a);
+    return rv;
+}
+
+static bool journal_has_wide_readers(const struct coa_journal_settings *s)
+{
+    return s->wide_readers.is_public || s->wide_readers.n > 0;
 }
 
 static bool journal_is_earlier(struct coa_names earlier, struct mk_str name)
@@ -101,25 +109,32 @@ static struct node_journals journal_load(struct host_io *io, struct mk_node *nod
                                          struct mk_arena *a)
 {
     const struct coa_journal_settings s = coa_journal_settings_read(text, a);
-    const struct coa_names earlier = journal_load_earlier(io, node, config, dir, s.wide_readers, a);
+    struct coa_names earlier;
+    struct mk_fault why = {};
+    const int rv = journal_load_earlier(io, &earlier, node, config, dir,
+                                        journal_has_wide_readers(&s), a, &why);
 
     return (struct node_journals){
         journal_narrow_readers(s, earlier, a), earlier,
-        io_has(io, mk_files_beside(a, config, MK_STR("membership.json")))};
+        io_has(io, mk_files_beside(a, config, MK_STR("membership.json"))),
+        rv != 0 && journal_has_wide_readers(&s) ? mk_arena_printf(a, "%s", why.text) : NULL};
 }
 
 struct node_journals node_journals_load(struct host_io *io, const char *config, struct mk_arena *a)
 {
     MK_AUTO(coa_node_file_done) struct coa_node_file file = {};
-    struct mk_fault unused;
+    struct coa_journal_settings s;
+    struct mk_fault why = {};
     struct mk_bytes text;
 
-    if (io_load(io, a, config, &text, &unused) != 0)
+    if (io_load(io, a, config, &text, &why) != 0)
         return (struct node_journals){0};
-    if (coa_node_file_parse(&file, config, text, NULL) != 0) /* its owner is replacing it */
-        return (struct node_journals){
-            journal_narrow_readers(coa_journal_settings_read(text, a), (struct coa_names){0}, a)};
-    return journal_load(io, NULL, config, mk_files_beside(a, config, file.dir), text, a);
+    if (coa_node_file_parse(&file, config, text, &why) == 0)
+        return journal_load(io, NULL, config, mk_files_beside(a, config, file.dir), text, a);
+    s = coa_journal_settings_read(text, a); /* its owner is replacing it */
+    return (struct node_journals){
+        journal_narrow_readers(s, (struct coa_names){0}, a),
+        .unconverted = journal_has_wide_readers(&s) ? mk_arena_printf(a, "%s", why.text) : NULL};
 }
 
 /* --- the decision ------------------------------------------------------------------------------
@@ -151,9 +166,12 @@ static bool journal_is_wanted(const struct node_journals *j, struct mk_str name,
                               bool has_stream)
 {
     const enum coa_journal_choice choice = journal_choice_of(&j->stated, name);
+    const bool has_only_maps = strcmp(type, "collections") == 0 && !has_stream;
     enum coa_module_kind kind;
 
-    if (j->is_society || coa_module_kind_of(&kind, mk_str_of(type)) == 0)
+    /* A society's own organisms are a board, a workspace and maps. */
+    if (coa_module_kind_of(&kind, mk_str_of(type)) == 0 ||
+        (j->is_society && (has_only_maps || journal_is_of_eraser(type))))
         return false;
     if (choice != COA_JOURNAL_UNSTATED)
         return choice == COA_JOURNAL_ON;
@@ -225,7 +243,7 @@ static void journal_read_readers(struct node_journal *j, struct mk_bytes text)
     mk_arena_done(&j->now_arena);
     s = coa_journal_settings_read(text, &j->now_arena);
     j->text = mk_hash(text);
-    j->has_wide_readers = s.wide_readers.is_public || s.wide_readers.n > 0;
+    j->has_wide_readers = journal_has_wide_readers(&s);
     j->now = journal_narrow_readers(s, j->at_start.earlier, &j->now_arena);
 }
 
@@ -235,9 +253,6 @@ void node_journal_open(struct node_journal *ret, struct host_io *io, struct mk_n
     *ret = (struct node_journal){io, config};
     ret->at_start = journal_load(io, node, config, dir, text, &ret->arena);
     journal_read_readers(ret, text);
-    if (ret->at_start.is_society && ret->at_start.stated.keep == COA_JOURNAL_ON)
-        io_log_warning(io, "journal", "remove `journal` from the node file",
-                       NODE_JOURNAL_NOT_IN_SOCIETY);
 }
 
 static void journal_note_member(struct node_journal *j, const struct mk_component_options *o,

@@ -2,7 +2,7 @@
  *
  * The node file decides. Where it says nothing, an organism has a journal unless its service is
  * included, and so documents its own limits, or its file declares only collections, which lose
- * nothing.
+ * nothing. A society promises that erased texts leave its disks, so its own organisms have none.
  *
  * Release 0.7.0 had no such default, and one list of readers for the whole node. So a node's first
  * start under a later release stores the names of the *earlier* organisms, which already have data
@@ -17,8 +17,6 @@
 #include <internal/journaling.h>
 #include <internal/vec.h>
 
-#define NODE_JOURNAL_NOT_IN_SOCIETY \
-    "a society keeps no journal, because it promises that erased texts leave its disks"
 #define NODE_JOURNAL_EARLIER_FILE                                   \
     "earlier-organisms" /* in the node's `dir`; a name on each line \
                          */
@@ -31,6 +29,9 @@ struct node_journals {
     struct coa_journal_settings stated;
     struct coa_names earlier;
     bool is_society;
+    /** Why the node-wide readers may have organisms that `stated` lacks; NULL: they have none. A
+     * node file that was written from `stated` would then lose them. */
+    const char *unconverted;
 };
 
 /** Of the node file `config`, which may be missing. The node need not run. Lent from a. */

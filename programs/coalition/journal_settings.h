@@ -8,6 +8,8 @@
 #include <internal/journaling.h>
 #include <internal/peer_status.h>
 
+struct node_journals;
+
 struct journal_words {
     bool on, off;
 };
@@ -22,9 +24,12 @@ struct journal_words {
 
 /** wrong_usage() if they contradict each other. */
 void journal_check_words(struct journal_words words);
-/** Those of that node file with the words applied, in a; the file may be missing. */
-struct coa_journal_settings journal_load(const char *config, struct journal_words words,
-                                         struct mk_arena *a);
+/** Those of that node file with the words applied, in a; the file may be missing. It fails as
+ * journal_check_convertible(). */
+[[nodiscard]] int journal_load(struct coa_journal_settings *ret, const char *config,
+                               struct journal_words words, struct mk_arena *a);
+/** Refuses settings that would lose the node-wide readers of release 0.7.0 if they were written. */
+[[nodiscard]] int journal_check_convertible(const struct node_journals *j, const char *config);
 /** Makes that choice for every organism, also for later ones. */
 void journal_choose_for_all(struct coa_journal_settings *io, bool keeps);
 /** Sets them in a node file's text. A key that has its value already is left as it is. */
@@ -33,8 +38,6 @@ int journal_put(struct mk_buf *io, const struct coa_journal_settings *s);
  * is NULL. It restarts nothing. */
 int journal_apply_words(const char *config, struct journal_words words, const char *organism,
                         const struct mk_peer *reader);
-/** Refuses the node file of a society. */
-[[nodiscard]] int journal_check_allowed(const char *config);
 
 /** Prints a line that begins with `lead`, and any warning; nothing if no journal is kept. */
 void journal_print(const char *lead, struct mk_reported_journal j);

@@ -311,6 +311,13 @@ def from_0_7(_: Hosts) -> None:
         assert {name.partition('.')[0] for name in recorded_by('village')} == {'poll', 'payroll', 'later'}
     shutil.rmtree('town/state')  # as after the loss of a disk
     file.write_text(f'journal = true\njournal_readers = ["{auditor}"]\n{bare}', encoding='utf-8')
+    before = file.read_text(encoding='utf-8')
+    Path('payroll.toml').rename('away.toml')
+    for words in (('journal', 'town', '--off', '-c', 'poll'), ('start', 'town', '--no-journal', '--no-systemd'),
+                  ('configure', 'poll.toml', 'away.toml', '--dir', 'town', '--force')):
+        refused('host', *words, saying='`journal_readers`')
+    assert file.read_text(encoding='utf-8') == before
+    Path('away.toml').rename('payroll.toml')
     Path('town/state').mkdir(0o700)
     Path('town/state/found-once').touch()
     with started('town', 'town'):
@@ -328,23 +335,28 @@ def with_up(_: Hosts) -> None:
 
 
 def society(_: Hosts) -> None:
-    """a society refuses a journal, even if its node file asks for one"""
-    must('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
-    refused('host', 'journal', 'team', '--on', saying='society keeps no journal')
+    """a society's organisms have no journal, even if its node file asks for one, and another organism on its node has one"""
+    at = f'127.0.0.1:{free_port()}'
+    must('society', 'new', 'team', '--at', at)
     refused('host', 'start', 'team', '--journal', saying='society keeps no journal')
+    own = [x['name'] for x in ask('host', 'journal', 'team')['organisms']]
+    assert len(own) == 4, own
+    for name in own:
+        refused('host', 'journal', 'team', '--on', '-c', name, saying='can have no journal')
+    must('compose', 'organism', 'guest', 'author.toml', *OPERATOR, '--hosts', f'{ask("key", "show", "team/node.key")["peer"]}@{at}',
+         '-o', 'guest.toml')
     file, log = Path('team/node.toml'), Path('team.log')
-    file.write_text('journal = true\n' + file.read_text(encoding='utf-8'), encoding='utf-8')
-    for hidden, warning, count in (False, 'a society keeps no journal', 1), (True, 'it keeps no journal', 3):
-        if hidden:  # the board, the workspace and the notes refuse by themselves too
-            Path('team/membership.json').rename('membership.json')
-        with log.open('w', encoding='utf-8') as out, subprocess.Popen([PROGRAM, 'node', file], stdout=out, stderr=out) as node:
+    text = file.read_text(encoding='utf-8').replace('components = [', 'components = [{ file = "../guest.toml" },')
+    for keys in '', 'journal = true\n':
+        file.write_text(keys + text, encoding='utf-8')
+        with log.open('w', encoding='utf-8') as out, subprocess.Popen([PROGRAM, 'node', file, '--found'], stdout=out, stderr=out) as node:
             try:
                 until(lambda: 'listens on' in log.read_text(encoding='utf-8'), 'the society to start')
-                kept = [c['component'] for c in ask('status', '--node', file)['nodes'][0]['components'] if 'journal' in c]
+                assert recorded_by('team') == {'guest'}
             finally:
                 node.terminate()
-        assert log.read_text(encoding='utf-8').count(warning) == count, log.read_text(encoding='utf-8')
-        assert not kept or (hidden and not any(name.endswith(('board', 'workspace', 'memory')) for name in kept)), kept
+    must('host', 'journal', 'team', '--off', '-c', 'guest')
+    assert not any(x['kept'] for x in ask('host', 'journal', 'team')['organisms'])
 
 
 def full_disk(hosts: Hosts) -> None:

@@ -268,12 +268,14 @@ static void new_put_node(struct fork *f, struct mk_buf *out)
 }
 
 /* The organisms have new names. */
-static struct coa_journal_settings new_journals(struct fork *f)
+static int new_put_journals(struct fork *f, struct mk_buf *io)
 {
-    const struct coa_journal_settings old =
-        journal_load(f->config, (struct journal_words){0}, &f->arena);
-    struct coa_journal_settings s = {old.keep};
+    struct coa_journal_settings old, s = {};
+    const int status = journal_load(&old, f->config, (struct journal_words){0}, &f->arena);
 
+    if (status != 0)
+        return status;
+    s.keep = old.keep;
     FORK_EACH_CHOSEN(p, f)
     {
         struct coa_journal x;
@@ -284,14 +286,13 @@ static struct coa_journal_settings new_journals(struct fork *f)
         x.name = p->fork.config.name;
         *coa_journal_edit(&s, x.name, &f->arena) = x;
     }
-    return s;
+    return journal_put(io, &s);
 }
 
 int fork_write_node(struct fork *f)
 {
     const struct coa_node_file *old = &f->generations.node;
     const char *path = fork_path(f, HOST_CONFIG);
-    const struct coa_journal_settings journal = new_journals(f);
     struct coa_node_file check = {0};
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};
@@ -304,7 +305,7 @@ int fork_write_node(struct fork *f)
     if (status == 0)
         status = new_put_components(f, &text);
     if (status == 0)
-        status = journal_put(&text, &journal);
+        status = new_put_journals(f, &text);
     new_put_rules(&text, &old->rules);
     if (old->relay != NULL)
         new_put_relay(&text, old->relay);

@@ -478,8 +478,8 @@ static int file_put_origins(struct draft *d, struct mk_buf *io)
 static int file_put_journal(struct draft *d, struct mk_buf *io)
 {
     const char *config = host_path(&d->arena, d->plan->dir, HOST_CONFIG);
-    const struct coa_journal_settings s = journal_load(config, d->plan->journal, &d->arena);
-    const int status = d->plan->journal.on ? journal_check_allowed(config) : 0;
+    struct coa_journal_settings s;
+    const int status = journal_load(&s, config, d->plan->journal, &d->arena);
 
     return status == 0 ? journal_put(io, &s) : status;
 }

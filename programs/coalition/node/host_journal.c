@@ -319,6 +319,7 @@ static int journal_change_file(struct journal_command *c)
     struct mk_fault why = {{0}};
     MK_AUTO_BUF(text);
 
+    MK_TRY(journal_check_convertible(&c->journals, c->config));
     if ((c->on || c->off) && c->all)
         journal_choose_for_all(s, c->on);
     else if (c->on || c->off)
@@ -327,7 +328,8 @@ static int journal_change_file(struct journal_command *c)
     if (c->on && !c->all && journal_count_kept(c) == 0)
         return complain(
             STATUS_USAGE,
-            "%s can have no journal, because its service promises that erased texts leave the disk",
+            "%s can have no journal, because its service or its society promises that erased texts "
+            "leave the disk",
             c->component);
     if (c->removes)
         MK_TRY(journal_remove_readers(c));
@@ -573,9 +575,6 @@ int cmd_host_journal(int argc, char **argv)
     c.config = file_in_folder(c.words.v[0], HOST_CONFIG);
     if (target_kind_of(c.config) != TARGET_FILE)
         return target_refuse(c.words.v[0], "a node file");
-    status = c.off ? 0 : journal_check_allowed(c.config);
-    if (status != 0)
-        return status;
     if (load_node(&file, c.config, &why) != 0)
         return complain_from(STATUS_USAGE, &why, "%s", why.text);
     c.is_sealed = file.sealing != NULL;

@@ -307,12 +307,12 @@ static int start_configure(struct start *s)
         status = host_set_up(&s->digests, &s->setup, &s->arena);
     if (status == 0 && path_exists(s->config))
         status = host_code_keep_given(s->config, s->setup.file);
+    if (status == 0 && project_was_named())
+        status = project_install(s->config);
     if (status == 0)
         status = journal_apply_words(s->config, s->setup.plan.journal, NULL, NULL);
     if (status == 0)
         status = host_unmark_key(s->host.dir);
-    if (status == 0 && project_was_named())
-        status = project_install(s->config);
     if (status == 0 && project_was_named())
         start_prefer_copy(s);
     return status;
@@ -587,8 +587,12 @@ int cmd_host_start(int argc, char **argv)
 
     start_parse(&s, argc, argv);
     dir = s.setup.file != NULL ? s.setup.plan.dir : start_named(&s);
-    if (s.setup.plan.journal.on && target_kind_of(dir) == TARGET_SOCIETY)
-        return complain(STATUS_USAGE, NODE_JOURNAL_NOT_IN_SOCIETY);
+    if ((s.setup.plan.journal.on || s.setup.plan.journal.off) &&
+        target_kind_of(dir) == TARGET_SOCIETY)
+        return complain(
+            STATUS_USAGE,
+            "a society keeps no journal, because it promises that erased texts leave "
+            "its disks; for another organism on its node, use `coalition host journal`");
     if (s.setup.file == NULL && target_kind_of(dir) == TARGET_SOCIETY &&
         !start_has_node_options(&s))
         return start_as_society(&s, s.unsupervised ? "run" : "start", dir);

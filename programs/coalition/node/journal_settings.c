@@ -2,7 +2,6 @@
 #include "journal_settings.h"
 #include "host.h"
 #include "host/node_journal.h"
-#include "target.h"
 #include "toml_out.h"
 
 #include <internal/cleanup.h>
@@ -25,14 +24,27 @@ void journal_choose_for_all(struct coa_journal_settings *io, bool keeps)
         io->v[i].keep = COA_JOURNAL_UNSTATED;
 }
 
-struct coa_journal_settings journal_load(const char *config, struct journal_words words,
-                                         struct mk_arena *a)
+int journal_check_convertible(const struct node_journals *j, const char *config)
 {
-    struct coa_journal_settings s = node_journals_load(program_io(), config, a).stated;
+    return j->unconverted == NULL
+               ? 0
+               : complain(
+                     STATUS_CHECK,
+                     "nothing was changed, because the `journal_readers` of %s would be lost "
+                     "for an organism that cannot be read; correct that, or delete the key: %s",
+                     config, j->unconverted);
+}
 
+int journal_load(struct coa_journal_settings *ret, const char *config, struct journal_words words,
+                 struct mk_arena *a)
+{
+    const struct node_journals j = node_journals_load(program_io(), config, a);
+
+    MK_TRY(journal_check_convertible(&j, config));
+    *ret = j.stated;
     if (words.on || words.off)
-        journal_choose_for_all(&s, words.on);
-    return s;
+        journal_choose_for_all(ret, words.on);
+    return 0;
 }
 
 static const char *journal_readers_value(const struct mk_journal_readers *r, struct mk_arena *a)
@@ -84,13 +96,6 @@ int journal_put(struct mk_buf *io, const struct coa_journal_settings *s)
     return 0;
 }
 
-int journal_check_allowed(const char *config)
-{
-    return target_kind_of(target_directory(config)) == TARGET_SOCIETY
-               ? complain(STATUS_USAGE, NODE_JOURNAL_NOT_IN_SOCIETY)
-               : 0;
-}
-
 int journal_apply_words(const char *config, struct journal_words words, const char *organism,
                         const struct mk_peer *reader)
 {
@@ -104,7 +109,7 @@ int journal_apply_words(const char *config, struct journal_words words, const ch
         return 0;
     MK_TRY(complain_of(read_file(config, &text, &why), &why));
     old = mk_arena_bytes(&a, mk_buf_bytes(&text));
-    s = journal_load(config, words, &a);
+    MK_TRY(journal_load(&s, config, words, &a));
     if (words.on && organism != NULL)
         coa_journal_add_reader(&coa_journal_edit(&s, mk_str_of(organism), &a)->readers, reader, &a);
     MK_TRY(journal_put(&text, &s));
