@@ -74,7 +74,7 @@ coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
   'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c', 'upgrade/upgrade_withdraw.c')
 coalition_src += files('upgrade/native_agree.c', 'upgrade/native_copy.c', 'upgrade/native_launch.c', 'upgrade/native_propose.c',
   'operate/status_programs.c')
-coalition_src += files('project/copy.c', 'project/node_file.c', 'project/record.c', 'project/switch.c')
+coalition_src += files('project/copy.c', 'project/node_file.c', 'project/prune.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/notices.c', 'up/rule_output.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
 coalition_src += files('operate/status_health.c', 'doctor/issuer.c')

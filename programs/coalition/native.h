@@ -23,8 +23,8 @@ struct native_copy {
 /** Runs a script, to learn the names of its file and of the modules in its folder; given. NULL: it
  * has failed. */
 json_t *native_list_source(const char *python, const char *script);
-/** Does this executable start? */
-bool native_starts(const char *path);
+/** Runs a command of an organism's program, and shows only its errors. argv ends with NULL. */
+bool native_succeeds(const char *const *argv);
 /** Runs a script that the user has named, to learn which files it imports. *ret is their encoding.
  */
 int native_gather(struct mk_bytes *ret, const char *script, struct mk_arena *a);

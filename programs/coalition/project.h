@@ -67,9 +67,14 @@ bool project_is_node_recorded(const char *folder, const char *const *command);
 
 /* --- project/copy.c --------------------------------------------------------------------------- */
 
-/** Copies this program into the directory of a node file, and tries the copy. *ret is its command,
- * with paths relative to that directory; lent until the program ends. A status. */
+#define PROJECT_ORIGINALS ".original" /* the extension of the record beside a copy's folder */
+
+/** Copies this program into the directory of a node file, and checks that the copy starts. *ret is
+ * its command, with paths relative to that directory; lent until the program ends. A status. */
 [[nodiscard]] int project_copy(const char *const **ret, const char *config);
+/** The same, and if the node file names another program, it refuses a copy that fails `check
+ * upgrade` on the node's data. */
+[[nodiscard]] int project_copy_and_try(const char *const **ret, const char *config);
 /** A word of a node's `program`, with an absolute path if it names a copy; lent from a. */
 const char *project_locate(struct mk_arena *a, const char *config, const char *word);
 
@@ -80,6 +85,12 @@ struct project_notice {
 /** Has the original of a copy changed, or does a node of `host start` lack a copy? The texts are
  * lent from a. */
 bool project_needs_notice(struct project_notice *ret, const char *dir, struct mk_arena *a);
+
+/* --- project/prune.c -------------------------------------------------------------------------- */
+
+/** For a node that has just opened its data: deletes what it can of the copies that neither its
+ * program, the one before it, nor an open proposal needs. */
+void project_prune(const char *config);
 
 /* --- project/node_file.c ---------------------------------------------------------------------- */
 
@@ -102,9 +113,11 @@ bool project_is_self(const struct coa_node_program *p);
 /** Refuses this program if it was named in place of a WebAssembly module, for the node in dir and
  * the file (may be NULL) that it is to run. A status. */
 [[nodiscard]] int project_check_needed(const char *dir, const char *file);
-/** Makes a node file name its own copy of this program, unless that has only built-in services. A
- * status. */
+/** Makes a node file name its own copy of this program, unless that has only built-in services. It
+ * refuses a program that cannot run the node's organisms on their data. A status. */
 [[nodiscard]] int project_install(const char *config);
+/** The same without that check, for a restored node, which has no other program to keep. */
+[[nodiscard]] int project_install_first(const char *config);
 /** The same without a copy, for a trial whose next start takes up each edit. */
 int project_update_node_file(const char *path);
 /** Makes it name the first n of these words. A status. */

@@ -15,6 +15,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 import tomllib
 from pathlib import Path
 
@@ -189,6 +190,32 @@ def closed(_):
     atlas = tomllib.loads(json.loads((north.folder / 'harbour.json').read_text())['files'][0]['text'])['atlas']
     assert atlas['trust'] == 'majority'
     assert set(atlas['acl'][0]['peers']) == {o.does('key', 'show', f'{o.name}.key').strip() for o in (north, south)}
+
+
+def changed_result(_):
+    """an edit that changes a past result, or a program of another type, is refused; the node runs on, and can be started"""
+    config, start = south.node / 'node.toml', ('host', 'start', 'node', '--wait', *WAIT)
+    source = (south.folder / 'pledges/pledges.py').read_text(encoding='utf-8')
+    write(south.folder, 'doubled.py', source.replace('self.total(name) + amount', 'self.total(name) + 2 * amount'))
+    write(south.folder, 'other.py', source.replace("type='pledges'", "type='other'"))
+    until(lambda: 'gives another result' in south.run('check', 'upgrade', 'node', '--edit', '--program', 'doubled.py').stderr,
+          'South to store its signed result')
+    before = config.read_text(), south.processes()
+    for words in start, (*START, '--force'):
+        assert 'coalition upgrade' in south.does(*words, '--program', 'doubled.py', status=1)
+    assert 'lacks an organism' in south.does(*start, '--program', 'other.py', status=2)
+    assert (config.read_text(), south.processes()) == before
+
+    def copies():
+        return {path.name for path in south.node.glob('programs/*/*.py')}
+
+    for name, days in ('0' * 64, 32), ('1' * 64, 29):  # proposals that the owner has only read
+        (folder := south.node / 'programs' / name).mkdir()
+        write(folder, f'read-{days}.py', '')
+        os.utime(folder, (time.time() - days * 86400,) * 2)
+    south.does('host', 'stop', 'node')
+    south.does(*start, '--program', write(south.folder, 'noted.py', source + '# a note\n'))
+    assert copies() == {'noted.py', 'pledges.py', 'read-29.py'}, copies()
 
 
 def crash(_):
@@ -435,7 +462,7 @@ def society(_):
 write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
-    main(founding, edited, uncopied, no_rollback, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
+    main(founding, edited, uncopied, no_rollback, closed, changed_result, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
          no_supervisor, unsupervised_program, deleted_society, society)
 finally:
     for each in owners:

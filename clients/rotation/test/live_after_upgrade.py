@@ -8,7 +8,7 @@ from club_bed import OPERATOR, call, peers, prepare, visits
 from live_bed import ask, checked, run
 from node_bed import fetch
 from rotation_bed import WAIT, fails
-from started_bed import address, agree, init, main, rotate, start, start_all
+from started_bed import address, agree, init, main, name_program, rotate, start, start_all
 from tap import until
 
 OWNERS = 'north', 'south', 'east', 'west'
@@ -91,7 +91,9 @@ def readiness(name):
 def older_program():
     """a node whose program is too old for its data is not ready, and says why"""
     checked('host', 'stop', 'east')
-    fails(3, 'knows revisions up to 0', 'host', 'start', 'east', '--program', 'club.py', '--no-systemd', '--wait', '--timeout', 5)
+    fails(1, 'keeps the one that it has', 'host', 'start', 'east', '--program', 'club.py', '--no-systemd')
+    name_program('east', 'club.py')
+    fails(3, 'knows revisions up to 0', 'host', 'start', 'east', '--no-systemd', '--wait', '--timeout', 5)
     for command in 'status', 'doctor':
         assert re.search(r'club\W.*cannot run the code(?s:.*)revisions\s+up\s+to\s+0', run(command, 'east')[1]), run(command, 'east')
     assert re.search('east.* cannot run the code', run('status', 'north')[1])

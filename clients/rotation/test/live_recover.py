@@ -9,7 +9,7 @@ from pathlib import Path
 
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails, key
-from started_bed import address, agree, init, main, start, start_all
+from started_bed import address, agree, init, main, name_program, start, start_all
 from tap import until
 
 OWNERS = 'north', 'south', 'east', 'west'
@@ -148,7 +148,8 @@ def component_is_down() -> None:
     source = Path('pledges/pledges.py').read_text(encoding='utf-8')
     Path('other').mkdir()
     Path('other/pledges.py').write_text(source.replace('self.totals[', 'self.totals["x" + '), encoding='utf-8')
-    run('host', 'start', 'west', '--program', 'other/pledges.py', '--no-systemd', '--timeout', '5')
+    name_program('west', 'other/pledges.py')
+    run('host', 'start', 'west', '--no-systemd', '--timeout', '5')
     until(lambda: 'ended on the other nodes' in run('host', 'agree', 'west', proposal, '--list').out, 'west to ask the others')
     assert proposal[:16] not in run('status', 'west').out
     assert 'No proposal is open' in checked('host', 'agree', 'west', '--list')

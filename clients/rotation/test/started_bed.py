@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -25,6 +26,13 @@ def init(*names):
 
 def start(*words):
     return checked('host', 'start', *words, '--no-systemd', *WAIT)
+
+
+def name_program(name, script):
+    """Edits the node file by hand, since `--program` refuses a script that fails on the node's data."""
+    file = Path(name, 'node.toml')
+    text = file.read_text(encoding='utf-8')
+    file.write_text(text.replace(tomllib.loads(text)['program'][-1], str(Path(script).resolve())), encoding='utf-8')
 
 
 def start_all(names, *words):

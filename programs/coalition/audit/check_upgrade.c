@@ -298,6 +298,8 @@ int check_upgrade(int argc, char **argv)
     struct upgrade_check c = {.trial.examples = 3};
     const struct cli_option options[] = {
         {"component", 'c', "NAME", "Try only this organism", .text = &c.trial.component},
+        {"edit", 0, NULL, "Accept a native program without a new revision, if it changes no result",
+         .given = &c.trial.is_edit},
         {"examples", 0, "N", "Show this many examples of each kind of change (default: 3)",
          .number = &c.trial.examples, .max = UINT32_MAX},
         {"store-key", 0, "FILE", "The key of an encrypted backup", .text = &c.store_key},

@@ -29,6 +29,7 @@ struct upgrade_trial {
     const char *path, *component; /* as given; component may be NULL */
     uint64_t examples;
     uint32_t timeout_ms; /* 0: the node's */
+    bool is_edit;        /* only a failure of a native organism's rules counts */
     /* Of a node's backup: */
     const char *unpacked; /* the folder with its files; NULL: it is none */
     json_t *manifest;

@@ -19,6 +19,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static struct upgrade_progress *trial_progress; /* for a signal handler */
@@ -194,7 +195,7 @@ static void trial_choose_code(void *arg, struct mk_ids *io, const struct code_pl
 
 static bool trial_wants(const struct trial *t, const struct mk_component_options *o)
 {
-    return !o->replica && trial_is_own(o) &&
+    return !o->replica && trial_is_own(o) && !(t->options->is_edit && code_is_type(o->type)) &&
            json_object_get(t->replayed, MK_HEX(&o->deployment)) == NULL &&
            (t->options->component == NULL || mk_str_is(o->label, t->options->component));
 }
@@ -264,10 +265,17 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
 
 /* --- finding the logs ------------------------------------------------------------------------- */
 
+static void trial_skip_module(void *arg, const struct component_unopened *x)
+{
+    (void)arg;
+    (void)x;
+}
+
 static int trial_components(struct trial *t, const char *config, const struct coa_node_file *f,
                             struct mk_fault *reterr)
 {
     const struct component_use use = {trial_component, t, .choose_code = trial_choose_code,
+                                      .unopened = t->options->is_edit ? trial_skip_module : NULL,
                                       .loop = t->loop};
     struct releases *releases = releases_new(program_io(), config, f, NULL);
     struct coa_rule_limits *limits = &t->progress->limits;
@@ -288,7 +296,7 @@ static int trial_components(struct trial *t, const char *config, const struct co
 
 static int trial_node(struct trial *t, const char *dir, struct mk_fault *reterr)
 {
-    const char *config = backup_join(&t->arena, dir, "node.toml"), *data;
+    const char *config = file_in_folder(dir, "node.toml"), *data;
     struct coa_node_file f;
     int rv = load_node(&f, config, reterr);
 
@@ -365,13 +373,15 @@ static int trial_backup(struct trial *t, struct mk_fault *reterr)
 static int trial_all(struct trial *t, struct mk_fault *reterr)
 {
     const char *dir = t->options->path;
+    struct stat st;
 
     if (t->options->unpacked != NULL)
         return trial_backup(t, reterr);
     if (target_kind_of(dir) == TARGET_BACKUP) /* of a whole directory, with its logs in place */
         dir = backup_join(&t->arena, dir, "files");
-    return target_has(dir, "node.toml") ? trial_node(t, dir, reterr)
-                                        : trial_nodes_below(t, dir, reterr);
+    return target_has(dir, "node.toml") || (stat(dir, &st) == 0 && S_ISREG(st.st_mode))
+               ? trial_node(t, dir, reterr)
+               : trial_nodes_below(t, dir, reterr);
 }
 
 int upgrade_trial_run(const struct upgrade_trial *options, FILE *results)
@@ -395,10 +405,14 @@ int upgrade_trial_run(const struct upgrade_trial *options, FILE *results)
         rv = trial_all(&t, &fault);
     json_decref(t.replayed);
     mk_arena_done(&t.arena);
+    /* An owner may be replacing the files that cannot be opened, and a sealed store never can. */
+    if (rv != 0 && rv != MK_ECONFLICT && options->is_edit)
+        return complain_from(STATUS_DONE, &fault, "warning: the program was not tried: %s",
+                             fault.text);
     if (rv != 0)
         return complain_from(rv == MK_ECONFLICT ? STATUS_CHECK : STATUS_USAGE, &fault, "%s",
                              fault.text);
-    return t.n_tried > 0
+    return t.n_tried > 0 || options->is_edit
                ? STATUS_DONE
                : complain_from(STATUS_USAGE, &t.why_none, "no upgrade to try: %s", t.why_none.text);
 }

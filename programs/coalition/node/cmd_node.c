@@ -8,6 +8,7 @@
 #include "node_keys.h"
 #include "notices.h"
 #include "program.h"
+#include "project.h"
 #include "rule_output.h"
 #include "issuer_remote.h"
 
@@ -416,6 +417,7 @@ static int node_run(struct node_process *r)
     if (rv == MK_ECORRUPT && r->set_aside)
         rv = node_reopen(r, &fault);
     if (rv == 0) {
+        project_prune(r->config);
         mk_loop_on_signal(r->loop, node_stop_cb, r);
         mk_guard_respect_stop_signals();
         node_say(r, "listening", "node %s listens on %.*s:%u", mk_peer_hex(&r->key.peer, hex),

@@ -407,7 +407,7 @@ static int restore_install_program(struct restore *r)
 
     return load_kept(&r->arena, r->node.path, &text, NULL) == 0 &&
                    coa_node_program_read(&program, text, &r->arena) && project_is_self(&program)
-               ? project_install(r->node.path)
+               ? project_install_first(r->node.path)
                : 0;
 }
 

@@ -19,11 +19,10 @@
 #include <mosaik/text.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#define OWN_RECORD ".original"
 
 struct own_file {
     const char *name; /* in its folder */
@@ -145,7 +144,7 @@ static bool own_runs(const char *python, const char *path)
     bool runs;
 
     if (python == NULL)
-        return native_starts(path);
+        return native_succeeds((const char *const[]){path, "--version", NULL});
     names = native_list_source(python, path);
     runs = names != NULL;
     json_decref(names);
@@ -181,7 +180,7 @@ static int own_record(const struct own_part *p, const char *dir, struct mk_arena
 {
     const struct program_copies originals = {p->originals, p->n};
 
-    return save_file(mk_arena_printf(a, "%s/%s" OWN_RECORD, dir, p->folder),
+    return save_file(mk_arena_printf(a, "%s/%s" PROJECT_ORIGINALS, dir, p->folder),
                      mk_encode_in(a, &program_copies_type, &originals), 0600);
 }
 
@@ -237,6 +236,80 @@ int project_copy(const char *const **ret, const char *config)
     return 0;
 }
 
+/* --- trying ----------------------------------------------------------------------------------- */
+
+static bool own_is_among(const char *word, const char *const *words)
+{
+    while (*words != NULL && strcmp(*words, word) != 0)
+        words++;
+    return *words != NULL;
+}
+
+/* project_prune() goes by these times, and keeps the newest copies. */
+static void own_date_copies(const char *const *words, const char *const *except, const char *config,
+                            const struct timespec *times, struct mk_arena *a)
+{
+    for (; *words != NULL; words++) {
+        const char *folder = mk_files_beside(a, *words, MK_STR("."));
+
+        if (!own_is_copy(a, own_directory(a, config), *words) || own_is_among(*words, except))
+            continue;
+        /* Without them, a copy is only deleted earlier or later. */
+        (void)utimensat(AT_FDCWD, folder, times, 0);
+        (void)utimensat(AT_FDCWD,
+                        mk_arena_printf(a, "%.*s" PROJECT_ORIGINALS,
+                                        (int)(mk_file_name(*words) - *words) - 1, *words),
+                        times, 0);
+    }
+}
+
+static int own_try(const char *const *words, const char *config)
+{
+    static const struct timespec long_ago[2] = {};
+    const char *const arguments[] = {"check", "upgrade", config, "--edit", "--json", NULL};
+    const size_t n = words_count(words);
+    const char *shown = target_fill("@", target_directory(config));
+    struct coa_node_program present;
+    struct mk_bytes text;
+    const char **located;
+    MK_AUTO_ARENA(a);
+    bool is_same;
+
+    if (load_kept(&a, config, &text, NULL) != 0 || !project_read(&present, config, text, &a))
+        return 0;
+    located = mk_arena_take(&a, (n + 1) * sizeof *located);
+    is_same = n == words_count(present.words);
+    for (size_t i = 0; i < n; i++) {
+        located[i] = project_locate(&a, config, words[i]);
+        is_same = is_same && strcmp(located[i], present.words[i]) == 0;
+    }
+    if (is_same)
+        return 0;
+    if (native_succeeds(words_join(&a, located, arguments))) {
+        own_date_copies(present.words, located, config, NULL, &a);
+        return 0;
+    }
+    own_date_copies(located, present.words, config, long_ago, &a);
+    return complain(STATUS_CHECK,
+                    "this program fails on the node's data, so the node keeps the one that it has. "
+                    "Name a corrected one; put new rules under a new revision, and propose it with "
+                    "`coalition upgrade %s PROGRAM`. `coalition host start %s` starts the node as "
+                    "it is",
+                    shown, shown);
+}
+
+/* As project_copy(), it is asked twice. */
+int project_copy_and_try(const char *const **ret, const char *config)
+{
+    static const char *const *tried;
+
+    MK_TRY(project_copy(ret, config));
+    if (tried != *ret)
+        MK_TRY(own_try(*ret, config));
+    tried = *ret;
+    return 0;
+}
+
 /* --- comparing -------------------------------------------------------------------------------- */
 
 /* A proposed program has no record. */
@@ -246,7 +319,8 @@ static struct program_copies own_originals(const char *copy, struct mk_arena *a)
     struct program_copies originals;
     struct mk_bytes record;
 
-    if (load_kept(a, mk_arena_printf(a, "%.*s" OWN_RECORD, folder, copy), &record, NULL) != 0 ||
+    if (load_kept(a, mk_arena_printf(a, "%.*s" PROJECT_ORIGINALS, folder, copy), &record, NULL) !=
+            0 ||
         mk_decode(&originals, &program_copies_type, record, a, NULL) != 0)
         return (struct program_copies){};
     return originals;

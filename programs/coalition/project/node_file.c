@@ -36,7 +36,7 @@ int project_put_program(struct mk_buf *out, const char *config)
 
     if (*coa_added_services() == NULL)
         return 0;
-    MK_TRY(project_copy(&words, config));
+    MK_TRY(project_copy_and_try(&words, config));
     node_put_words(out, words, words_count(words));
     return 0;
 }
@@ -204,7 +204,28 @@ int project_check_needed(const char *dir, const char *file)
         "module, give --program the .wasm file that `coalition build` wrote");
 }
 
-int project_install(const char *config)
+static int node_check_types(const char *config)
+{
+    MK_AUTO(present_done) struct present p = {};
+    struct mk_fault why = {};
+    const char *lacking = NULL;
+
+    if (mk_cause_of(present_read(&p, config, &why), &why) == MK_CAUSE_UNKNOWN_CONTENT)
+        lacking = why.text;
+    for (const struct present_component *c = p.v; c < p.v + p.n; c++) {
+        if (!c->replica && c->organism != NULL && c->organism->published != NULL &&
+            !coa_code_of(NULL, c->organism->config.content))
+            lacking = c->name;
+    }
+    return lacking == NULL
+               ? 0
+               : complain(STATUS_USAGE,
+                          "this program lacks an organism of the node, so the node keeps the one "
+                          "that it has; give --program for each script that it needs: %s",
+                          lacking);
+}
+
+static int node_install(const char *config, bool checks)
 {
     struct coa_node_program p;
     const char *const *words;
@@ -216,11 +237,26 @@ int project_install(const char *config)
         !coa_node_program_read(&p, text, &a))
         return 0;
     MK_TRY(project_copy(&words, config));
-    if (!node_names(&p, words))
+    if (!node_names(&p, words)) {
+        if (checks) {
+            MK_TRY(node_check_types(config));
+            MK_TRY(project_copy_and_try(&words, config));
+        }
         MK_TRY(project_set_program(config, words, words_count(words)));
+    }
     if (load_kept(&a, config, &text, NULL) == 0 && project_read(&p, config, text, &a))
         project_record_node(target_directory(config), p.words);
     return 0;
+}
+
+int project_install(const char *config)
+{
+    return node_install(config, /* checks= */ true);
+}
+
+int project_install_first(const char *config)
+{
+    return node_install(config, /* checks= */ false);
 }
 
 int project_update_node_file(const char *path)

@@ -91,13 +91,13 @@ json_t *native_list_source(const char *python, const char *script)
     return NULL;
 }
 
-bool native_starts(const char *path)
+bool native_succeeds(const char *const *argv)
 {
     json_t *unused;
-    const bool starts = copy_run(&unused, (const char *const[]){path, "--version", NULL});
+    const bool succeeds = copy_run(&unused, argv);
 
     json_decref(unused);
-    return starts;
+    return succeeds;
 }
 
 /* --- copying ---------------------------------------------------------------------------------- */
