@@ -18,7 +18,7 @@ struct journal_words {
 #define JOURNAL_OPTIONS(words) \
     {"journal", 0, NULL, "Keep a journal of every organism, also of included services", \
      .given = &(words)->on, .yields = true}, \
-    {"no-journal", 0, NULL, "Keep no journal, so that streams lose their oldest items for good", \
+    {"no-journal", 0, NULL, "Keep no journal, so that streams permanently lose their oldest items", \
      .given = &(words)->off, .yields = true}
 /* clang-format on */
 
