@@ -69,7 +69,7 @@ class Bed:
     def __init__(self, folder):
         self.folder, self.homes = pathlib.Path(folder), itertools.count()
         self.insider = str(self.folder / 'insider')
-        self.member = ask('agent', 'new', 'insider', '-o', self.insider)
+        self.member = ask('agent', 'new', 'insider', '-o', self.insider, '--public')
         text = (EXAMPLES / 'society.toml').read_text()
         text += f'[[organism]]\nrole = "insider"\nstable_id = "{self.member["stable_id"]}"\n'
         board = pathlib.Path(ROOT, 'organisms/board/example.toml').read_text()
@@ -86,7 +86,7 @@ class Bed:
 
     def home(self, *options, mandate=MANDATE):
         name = f'agent{next(self.homes)}'
-        ask('agent', 'new', name, '-o', str(self.folder / name), *options)
+        ask('agent', 'new', name, '-o', str(self.folder / name), '--public', *options)
         self.write(f'{name}/mandate.toml', mandate)
         return str(self.folder / name)
 

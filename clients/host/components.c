@@ -383,9 +383,9 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     o->acl = &body->acl;
     o->own_issuer = f->config.ticket_issuer != NULL ? ids.tickets_root : MK_ZERO_ID;
     if (rv == 0)
-        rv = components_check_choices(a,
-                                      (const struct coa_chooser[]){coa_chooser_of_module(f, kind)},
-                                      NULL, &roster, o->label, fault);
+        rv = components_check_choices(
+            a, (const struct coa_chooser[]){coa_chooser_of(NULL, f, kind, coa_known_services())},
+            NULL, &roster, o->label, fault);
     if (rv == 0)
         rv = components_follow(a, f, o->acl, fault);
     if (rv == 0)
@@ -521,7 +521,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
 
         /* A society's hosts lift the time limits. */
         if (io_has(a->io, mk_files_beside(a->arena, a->config, MK_STR("membership.json"))))
-            chooser.timed = NULL;
+            chooser.omitted_keys = 0;
         coa_organism_start(&s, f);
         founding = (struct mk_founding){.default_operator = f->notes.operator};
         o->label = f->config.name;

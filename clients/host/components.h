@@ -44,7 +44,7 @@ struct component_use {
     /** If set, it may replace the chain of modules that an organism is opened with. */
     void (*choose_code)(void *arg, struct mk_ids *io, const struct code_places *at);
     struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
-    /** If set, the node listens at this HOST:PORT and may found what its own file lists. */
+    /** If set, the node is reached at this address and may found what its own file lists. */
     const char *founds_at;
     bool released;   /* the entry comes from a release, and not from the node file */
     bool has_run;    /* elsewhere, so it is only joined, even by a node that may found others */

@@ -3,7 +3,7 @@ host_src = files('access_kind.c', 'additions.c', 'components.c', 'emit.c', 'gene
   'node_journal.c', 'node_outline.c', 'node_relays.c', 'node_proposals.c', 'node_tickets.c', 'present.c', 'proposal_kinds.c', 'quorum_kind.c',
   'releases.c', 'releases_start.c', 'rotation_kind.c', 'running.c')
 host_src += files('recovery_kind.c')
-host_src += files('deleting.c', 'handshakes.c', 'service_hooks.c', 'successors.c')
+host_src += files('deleting.c', 'exposure.c', 'handshakes.c', 'service_hooks.c', 'successors.c')
 host_src += files('code/code_allowed.c', 'code/code_fetch.c', 'code/code_files.c', 'code/code_service.c',
   'code/hosted_code.c', 'code/node_code.c', 'code/withdrawn.c')
 host_src += files('upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c', 'upgrade/upgrade_history.c',

@@ -222,15 +222,14 @@ const char *node_journals_describe(const struct present *p, const struct present
                                    struct mk_arena *a)
 {
     const struct node_journals j = node_journals_load(p->generations.io, p->generations.config, a);
-    const char *streams =
-        coa_kept_streams(c->organism, coa_service_of(coa_known_services(), mk_str_of(c->name)),
-                         journal_promised_retention(p, c, a), a);
-    const char *also = streams != NULL ? mk_arena_printf(a, ", and %s", streams) : "";
+    const char *data =
+        coa_kept_data(c->organism, coa_service_of(coa_known_services(), mk_str_of(c->name)),
+                      journal_promised_retention(p, c, a), a);
 
-    return node_journals_cover(&j, c)
-               ? mk_arena_printf(a, "a journal of every command and change, the present data%s",
-                                 also)
-               : mk_arena_printf(a, "no journal; only the present data%s", also);
+    return mk_arena_printf(a, "%s %s",
+                           node_journals_cover(&j, c) ? "a journal of every command and change,"
+                                                      : "no journal; only",
+                           data);
 }
 
 /* --- a running node ----------------------------------------------------------------------------

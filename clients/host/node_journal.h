@@ -39,7 +39,7 @@ struct node_journals node_journals_load(struct host_io *io, const char *config, 
 /** Does that node keep a journal of the component, from its next start on? */
 bool node_journals_cover(const struct node_journals *j, const struct present_component *c);
 /** What the node of p keeps of one of its components: whether it has a journal, and each stream's
- * retention. The sentence is like that of coa_kept_by_file() (internal/kept.h). Lent from a. */
+ * retention. The sentence is like that of coa_choices_put_kept(). Lent from a. */
 const char *node_journals_describe(const struct present *p, const struct present_component *c,
                                    struct mk_arena *a);
 

@@ -2,6 +2,7 @@
 #include "host/running.h"
 #include "host/code/node_code.h"
 #include "host/deleting.h"
+#include "host/exposure.h"
 #include "host/handshakes.h"
 #include "host/node_outline.h"
 #include "host/releases.h"
@@ -210,14 +211,16 @@ int running_open(struct running *r, struct mk_fault *reterr)
                                     .sign = running_add_signer,
                                     .node = r->node,
                                     .loop = r->loop,
-                                    .founds_at = r->found ? r->file->listen.p : NULL,
+                                    .founds_at = r->found ? exposure_address(r->file) : NULL,
                                     .had_stored = mk_node_has_stored(r->node, NULL)};
     r->upgrades = upgrade_members_new(
         &(struct upgrade_node){r->io, r->config, r->agree_command, running_reopen_member,
                                running_failed_cb, running_has_all_members, r});
     r->code = node_code_open(
         &(struct node_code_options){r->io, r->loop, r->node, r->config, running_backs_proposer, r});
-    rv = running_start_entries(r, reterr);
+    rv = exposure_start(r->io, r->config, r->file, !r->use.had_stored && !r->found, reterr);
+    if (rv == 0)
+        rv = running_start_entries(r, reterr);
     if (rv == 0)
         rv = successors_use(r->io, r->config, r->file, &r->key->peer, r->use, &r->arena, reterr);
     return rv == 0 && node_code_is_hopeless(r->code, r->file->n_components, reterr) ? MK_ENOTSUP

@@ -1,5 +1,6 @@
 /* choices.c - refuses a rotation whose new file opens or weakens a component by an omission. What
  * the old file omitted may stay omitted, so that a stored committee can still change a setting. */
+#include "known_services.h"
 #include "rotation/internal.h"
 
 #include "organism/reports.h"
@@ -14,13 +15,11 @@ static int choices_check_trust(const struct coa_chooser *c, struct mk_fault *ret
     return coa_choices_check_trust(&c->notes->choices, &t, reterr);
 }
 
-/* p may be NULL. False: its own file is not at hand. */
-static bool choices_chooser_of(struct coa_chooser *ret, const struct coa_part *p)
+bool rotation_chooser_of(struct coa_chooser *ret, const struct coa_part *p)
 {
     if (p == NULL || (!p->component.is_module && p->component.organism == NULL))
         return false;
-    *ret = p->component.is_module ? coa_chooser_of_module(p->file, p->component.kind)
-                                  : coa_chooser_of_organism(p->component.organism);
+    *ret = coa_chooser_of(p->component.organism, p->file, p->component.kind, coa_known_services());
     return true;
 }
 
@@ -53,10 +52,10 @@ int rotation_check_choices(struct rotation *r)
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         struct coa_chooser old, new;
-        const bool has_old = choices_chooser_of(&old, m->change.before);
+        const bool has_old = rotation_chooser_of(&old, m->change.before);
         struct mk_fault why;
 
-        if (!m->starts || !choices_chooser_of(&new, m->change.after))
+        if (!m->starts || !rotation_chooser_of(&new, m->change.after))
             continue;
         for (size_t i = 0; i < (coa_choices_are_local(&new, NULL) ? 1 : MK_COUNT(checks)); i++) {
             if (checks[i](&new, &why) != 0 && (!has_old || checks[i](&old, NULL) == 0))

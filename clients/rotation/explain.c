@@ -198,20 +198,6 @@ static void explain_hosts(struct explaining *x, const struct mk_reference *new,
         mk_buf_put_str(x->out, "  (too few present hosts answered to confirm this comparison)\n");
 }
 
-/** Its only list of peers; NULL if it has none, or several. */
-static const struct mk_peer_list *explain_list_of(const struct mk_acl_composition *acl)
-{
-    const struct mk_peer_list *found = NULL;
-
-    for (size_t i = 0; i < acl->clauses.n; i++) {
-        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList && found != NULL)
-            return NULL;
-        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList)
-            found = &acl->clauses.v[i].u.peer_list.peers;
-    }
-    return found;
-}
-
 static void explain_peers(struct explaining *x, const char *what, const struct mk_peer_list *these,
                           const struct mk_peer_list *except)
 {
@@ -226,7 +212,8 @@ static void explain_clauses(struct explaining *x, const char *what,
                             const struct mk_acl_composition *these,
                             const struct mk_acl_composition *except)
 {
-    const bool lists = explain_list_of(these) != NULL && explain_list_of(except) != NULL;
+    const bool lists =
+        coa_choices_only_peers(these) != NULL && coa_choices_only_peers(except) != NULL;
     struct mk_arena *a = &x->r->arena;
 
     for (size_t i = 0; i < these->clauses.n; i++) {
@@ -252,19 +239,13 @@ static void explain_acl(struct explaining *x, const struct mk_acl_composition *o
 
     old = old != NULL ? old : &open;
     new = new != NULL ? new : &open;
-    if (explain_list_of(old) != NULL && explain_list_of(new) != NULL) {
-        explain_peers(x, "admits", explain_list_of(new), explain_list_of(old));
-        explain_peers(x, "no longer admits", explain_list_of(old), explain_list_of(new));
+    if (coa_choices_only_peers(old) != NULL && coa_choices_only_peers(new) != NULL) {
+        explain_peers(x, "admits", coa_choices_only_peers(new), coa_choices_only_peers(old));
+        explain_peers(x, "no longer admits", coa_choices_only_peers(old),
+                      coa_choices_only_peers(new));
     }
     explain_clauses(x, "its ACL gains", new, old);
     explain_clauses(x, "its ACL loses", old, new);
-}
-
-static struct coa_chooser explain_chooser_of(const struct coa_part *p)
-{
-    return p->component.organism != NULL
-               ? coa_chooser_of_organism(p->component.organism)
-               : (struct coa_chooser){p->notes, p->component.reference.acl};
 }
 
 /* The names of clauses do not tell an owner that the data becomes public. old may be NULL. */
@@ -274,11 +255,12 @@ static void explain_access(struct explaining *x, const char *who,
 {
     MK_AUTO_BUF(was);
     MK_AUTO_BUF(is);
+    struct coa_chooser before, after;
 
-    if (old == NULL || old->component.reference.acl == NULL || new->component.reference.acl == NULL)
+    if (!rotation_chooser_of(&before, old) || !rotation_chooser_of(&after, new))
         return;
-    put(&was, (const struct coa_chooser[]){explain_chooser_of(old)});
-    put(&is, (const struct coa_chooser[]){explain_chooser_of(new)});
+    put(&was, &before);
+    put(&is, &after);
     if (!mk_bytes_eq(mk_buf_bytes(&was), mk_buf_bytes(&is)))
         mk_buf_printf(x->out, "  %s CHANGES to: %s\n", who, mk_buf_text(&is));
 }

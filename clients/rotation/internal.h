@@ -149,6 +149,9 @@ const char *rotation_describe(struct rotation *r, enum rotation_step step);
 /* --- choices.c -------------------------------------------------------------------------------- */
 
 [[nodiscard]] int rotation_check_choices(struct rotation *r);
+struct coa_chooser;
+/** p may be NULL. False: its own file is not at hand. */
+bool rotation_chooser_of(struct coa_chooser *ret, const struct coa_part *p);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 

@@ -436,7 +436,6 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
         .speaks = speaks,
         .judges = judges,
         .mandate = j->mandate.text,
-        .closed = true,
         .key = &j->key};
     struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
     struct mk_peer peer;

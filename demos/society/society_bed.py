@@ -97,7 +97,7 @@ class Society(Market):
     def make_agents(self):
         reputation = ask('stable-id', f'{NAME}.reputation')['stable_id']
         for role, falls in FORECASTERS.items():
-            made = ask('agent', 'new', role, '-o', self.home / role, '--judge', f'{NAME}.judge',
+            made = ask('agent', 'new', role, '-o', self.home / role, '--public', '--judge', f'{NAME}.judge',
                        '--speaks', 'forecasts', '--speaks', 'acts', '--mission', 'Say whether the price will fall.')
             self.ids[role], self.names[made['peer']] = made['stable_id'], role
             with open(self.home / role / 'agent.toml', 'a', encoding='utf-8') as constitution:

@@ -164,6 +164,7 @@ struct coa_organism_file {
     const struct coa_service *published;
     struct coa_contacts peers; /* further hosts to dial, such as later members; part of no id */
     struct mk_bytes text;      /* the TOML that was read */
+    uint32_t omitted_keys;     /* bit i: [content] lacks the i-th of its service's `needed_keys` */
 };
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
 MK_NODISCARD int coa_organism_file_parse(struct coa_organism_file *ret, const char *name,

@@ -91,6 +91,13 @@ struct coa_answer {
     const struct mk_type *type;
 };
 
+/** A key of a content whose default suits only a trial, but cannot change, since it enters ids. */
+struct coa_needed_key {
+    const char *key;
+    const char *otherwise; /* what the default does: "delete attachments after 7 days" */
+    const char *example;   /* a safe value, as TOML */
+};
+
 /** Static and borrowed; lists end with a zero. */
 struct coa_service {
     const char *type;  /* of [content] and of the folder, NULL: commands alone (`lattice`) */
@@ -149,6 +156,11 @@ struct coa_service {
     const char *(*uncovered)(const void *content);
     /** Under the clause `listed`, its machine refuses the commands of a host that is not listed. */
     bool can_refuse_hosts;
+    /** What an organism's file must state to found a committee that other machines can reach;
+     * at most 32. May be NULL. */
+    const struct coa_needed_key *needed_keys;
+    /** MK_EINVALID, with what to do, if this content is safe only on loopback. May be NULL. */
+    int (*check_exposed)(const void *content, struct mk_fault *reterr);
 };
 
 /** The fields `specs` and `n_specs`, of an array. */

@@ -14,23 +14,30 @@ struct coa_coalition_file;
 struct coa_module_config;
 struct coa_notes;
 struct coa_organism_file;
+struct coa_service;
 struct coa_warnings;
 struct mk_acl_composition;
+struct mk_peer_list;
 
 /** A component, as its file describes it. All is borrowed. */
 struct coa_chooser {
     const struct coa_notes *notes;
     const struct mk_acl_composition *acl;
-    bool can_refuse_hosts;                      /* see coa_service */
-    bool is_issuer;                             /* its writers get tickets, and it has no readers */
-    const struct coa_warnings *warnings;        /* of its file */
-    const struct coa_module_config *randomness; /* NULL: it is another component */
-    /** An organism whose content's time limits will be in force; otherwise NULL. */
-    const struct coa_organism_file *timed;
+    bool can_refuse_hosts;                    /* see coa_service */
+    bool is_issuer;                           /* its writers get tickets, and it has no readers */
+    const struct coa_warnings *warnings;      /* of its file */
+    const struct coa_service *service;        /* NULL: unknown */
+    const struct coa_organism_file *organism; /* NULL: it is none */
+    const struct coa_module_config *module;   /* likewise */
+    uint32_t omitted_keys;                    /* see coa_organism_file */
 };
+/** Of the organism, or if that is NULL, of the module that f ships. kind is its enum
+ * coa_module_kind, and its service is sought in `services`, which may be NULL. */
+struct coa_chooser coa_chooser_of(const struct coa_organism_file *organism,
+                                  const struct coa_coalition_file *f, unsigned kind,
+                                  const struct coa_service *const *services);
+/** Short for the first case. */
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f);
-/** kind is an enum coa_module_kind, which f must ship. */
-struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f, unsigned kind);
 struct coa_chooser coa_chooser_of_issuer(const struct coa_coalition_file *f);
 
 /** The trust of a new committee of so many members: the safest that its file does not decline. */
@@ -40,6 +47,9 @@ struct mk_trust coa_choices_new_trust(const struct coa_notes *n, size_t members)
 enum mk_trust_rule coa_choices_next_rule(const struct coa_choices *c,
                                          const struct mk_tolerance *now, size_t members);
 
+/** The keys of the clause `peers`, lent from acl; NULL if it has none, or several. */
+const struct mk_peer_list *coa_choices_only_peers(const struct mk_acl_composition *acl);
+
 /** Can only this machine reach the component? listen is a node's HOST:PORT, or NULL. */
 bool coa_choices_are_local(const struct coa_chooser *c, const char *listen);
 
@@ -48,9 +58,11 @@ bool coa_choices_are_local(const struct coa_chooser *c, const char *listen);
                                           struct mk_fault *reterr);
 [[nodiscard]] int coa_choices_check_writers(const struct coa_chooser *c, struct mk_fault *reterr);
 [[nodiscard]] int coa_choices_check_readers(const struct coa_chooser *c, struct mk_fault *reterr);
-/** The same for TDX pins that admit other programs, and for the examples' sources of Randomness. */
+/** The same for TDX pins that admit other programs, and for its service's `check_exposed`. */
 [[nodiscard]] int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *reterr);
-/** All four, and the time limits of `timed`, before a committee is founded; a local one needs only
+/** The last three, which matter once another machine can reach the component. */
+[[nodiscard]] int coa_choices_check_access(const struct coa_chooser *c, struct mk_fault *reterr);
+/** All four, and its service's `needed_keys`, before a committee is founded; a local one needs only
  * its trust. reterr begins with `name`. */
 [[nodiscard]] int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name,
                                         const char *listen, struct mk_fault *reterr);
@@ -58,6 +70,8 @@ bool coa_choices_are_local(const struct coa_chooser *c, const char *listen);
 /** Append a phrase such as "only the listed keys and the hosts". */
 void coa_choices_put_readers(struct mk_buf *out, const struct coa_chooser *c);
 void coa_choices_put_writers(struct mk_buf *out, const struct coa_chooser *c);
+/** The same for what the file alone says is kept, which is all but whether a host has a journal. */
+void coa_choices_put_kept(struct mk_buf *out, const struct coa_chooser *c);
 
 /** Appends the lines that state c for a committee with that trust; mk_trust_put_toml() has the
  * others. */

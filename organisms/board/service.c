@@ -80,6 +80,12 @@ static const struct board_content defaults = {.half_life = 10 * COA_MINUTE_MS,
                                               .review = COA_DAY_MS,
                                               .longest_claim = 8 * COA_HOUR_MS};
 
+static const struct coa_needed_key needed_keys[] = {
+    {"review", "accept a result that nobody has reviewed after one day", "\"36500d\""},
+    {"keep", "delete ended tasks and their results after 7 days", "\"36500d\""},
+    {},
+};
+
 const struct coa_service board_service = {
     .type = "board",
     .about = "Holds tasks that agents post, claim under a lease and finish.",
@@ -94,4 +100,5 @@ const struct coa_service board_service = {
     .metrics = metrics,
     .command = &board_command_type,
     .query = &board_query_type,
+    .needed_keys = needed_keys,
 };

@@ -4,6 +4,7 @@
 #include "credentials/credentials.h"
 #include "web/retry.h"
 
+#include <internal/cleanup.h>
 #include <internal/duties.h>
 #include <internal/findings.h>
 #include <inttypes.h>
@@ -252,14 +253,40 @@ static int driver_load_key(struct driver *d, struct mk_host *h, size_t i, struct
     return rv;
 }
 
-/* The examples run without a secret file, on the keys whose seeds are the numbers 1 and 2.
- * coa_choices_check_content() keeps them on loopback. */
+/* The examples run without a secret file, on the keys whose seeds are the numbers 1 and 2. */
+static void driver_example_key(struct mk_key *ret, uint8_t n)
+{
+    mk_key_from_seed(ret, (const uint8_t[32]){[31] = n});
+}
+
+int randomness_refuse_example_keys(const void *content, struct mk_fault *reterr)
+{
+    const struct coa_randomness_content *c = content;
+
+    for (uint8_t n = 1; n <= DRIVER_EXAMPLE_KEYS; n++) {
+        MK_AUTO(mk_key_done) struct mk_key provider = {};
+        MK_AUTO(mk_key_done) struct mk_key vrf = {};
+
+        driver_example_key(&provider, n);
+        randomness_vrf_key(&vrf, &provider);
+        for (size_t i = 0; i < c->sources.n; i++) {
+            if (mk_str_is(c->sources.v[i].scheme, "vrf") &&
+                mk_bytes_eq(c->sources.v[i].params, MK_ID_BYTES(&vrf.peer)))
+                return mk_fault(reterr, MK_EINVALID,
+                                "anybody could predict source %zu, which has an example's key; "
+                                "make your own with `coalition randomness source`",
+                                i);
+        }
+    }
+    return 0;
+}
+
 static void driver_try_example_keys(struct driver *d, size_t i)
 {
     for (uint8_t n = 1; n <= DRIVER_EXAMPLE_KEYS && !d->supplies[i].active; n++) {
         struct mk_key provider;
 
-        mk_key_from_seed(&provider, (const uint8_t[32]){[31] = n});
+        driver_example_key(&provider, n);
         d->predictable |= driver_take_key(d, i, &provider);
     }
 }

@@ -19,6 +19,9 @@ MK_SEQ_DECLARE(randomness_supplies, randomness_supply)
 #define RANDOMNESS_SETTINGS_TABLE(F, S) F(S, randomness_supplies, supply)
 MK_STRUCT_DECLARE(randomness_settings, RANDOMNESS_SETTINGS_TABLE)
 
+/** MK_EINVALID if a source of the content has a key that the driver supplies unasked (driver.c). */
+[[nodiscard]] int randomness_refuse_example_keys(const void *content, struct mk_fault *reterr);
+
 /** Follows another module and keeps its next few ticks as exhibits (mirror.c). */
 struct randomness_mirror;
 struct randomness_mirror *randomness_mirror_new(const struct randomness_external *params,

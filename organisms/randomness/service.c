@@ -49,4 +49,5 @@ const struct coa_service randomness_service = {
     .command = &randomness_command_type,
     .commands = randomness_commands,
     .metrics = randomness_metrics,
+    .check_exposed = randomness_refuse_example_keys,
 };

@@ -41,6 +41,11 @@ static const struct coa_command commands[] = {
 static const struct workspace_content defaults = {
     .keep = 7 * COA_DAY_MS, .mail_kib = MAIL_KIB_MAX, .artifacts_mib = 512, .quota_mib = 192};
 
+static const struct coa_needed_key needed_keys[] = {
+    {"keep", "delete attachments after 7 days", "\"365d\""},
+    {},
+};
+
 const struct coa_service workspace_service = {
     .type = "workspace",
     .about =
@@ -52,4 +57,5 @@ const struct coa_service workspace_service = {
     .commands = commands,
     .command = &workspace_command_type,
     .query = &workspace_query_type,
+    .needed_keys = needed_keys,
 };

@@ -35,8 +35,8 @@ void complain_in_output(int err, const struct mk_fault *fault);
 /** Complaints and warnings about files go to this function from now on, not to standard error. */
 void complain_through(void (*print)(const char *event, const char *text, enum mk_cause cause));
 /** Notes the key with which this command calls committees, for the advice after a refusal. NULL: a
- * fresh one. */
-void complain_as_client(const struct mk_peer *peer);
+ * fresh one, and `better` then names a key to try instead, or is empty; it is copied. */
+void complain_as_client(const struct mk_peer *peer, const char *better);
 
 /** How far a command has got with its write, which decides `applied`. */
 enum write_stage {

@@ -71,6 +71,9 @@ class Heir:
         self.wallet = WalletFiles(home, _read_toml) if me.wallet else None
         if 'operator' not in self.own or (settings['keep_name'] and not (home / 'operator.key').exists()):
             raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
+        if 'public' not in self.own and {'require': 'readers'} not in self.access.clauses:
+            raise ValueError('live(): a successor is read through relays, so agent.toml must say who may read; '
+                             'put public = "write" at its top to let anybody in, or add an `acl`')
         self.carry = Carry(home, settings['carry'], _read_toml)
         if self.is_attested({}) and self.setup.attest is None:
             raise ValueError('live(): a TDX workload needs attest=FILE, to verify its machine\'s quote')
@@ -167,7 +170,7 @@ class Heir:
 
     async def draw_keys(self, machine: Machine, plan: Json) -> Json:
         """For the plan: the candidate's operator, and its `acl` with the ids that follow from that."""
-        made = await machine.make_home(plan['name'], private=self.access.lists_keys)
+        made = await machine.make_home(plan['name'])
         found = re.search(r'^operator *= *"([0-9a-f]{64})"', made, re.M)
         if found is None or found[1] == self.own['operator']:
             raise Failed('the machine made no agent.toml with a new operator')

@@ -15,7 +15,7 @@ from ._memory import Json
 from .agent import Path, peer_of
 
 _MODULES, _MEMBERSHIP = 'modules.json', 'membership.json'
-_OWN_PEERS = 2  # `agent new --private` lists the agent's key, and the one with which its gateway reads
+_OWN_PEERS = 2  # `agent new` lists the agent's key, and the one with which its gateway reads
 
 
 def modules_file(home: Path, coalition: Optional[Path]) -> Optional[Path]:

@@ -127,10 +127,9 @@ class Machine:
         await self._sh(f'{_FOLDER}cat >in.$$; [ $(wc -c <in.$$) = {len(data)} ]\n'
                        f'[ -e {name} ] || mv in.$$ {name}; rm -f in.$$\n{then}', data)
 
-    async def make_home(self, name: str, private: bool = False) -> str:
+    async def make_home(self, name: str) -> str:
         """Has the machine draw an agent's keys, once. Returns its agent.toml, which is the machine's word."""
-        option = '--private' if private else ''
-        return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new {option} -o new.$$ -- {shlex.quote(name)} '
+        return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new -o new.$$ -- {shlex.quote(name)} '
                                '>/dev/null; mv -T new.$$ home; }\ncat home/agent.toml')).decode(errors='replace')
 
     async def peer(self) -> str:

@@ -1,33 +1,41 @@
 /* choices.c - see internal/choices.h. */
 #include <internal/choices.h>
 
-#include "coalition/toml.h"
-
 #include <coalition/file.h>
 #include <coalition/modules.h>
 #include <coalition/service.h>
 #include <internal/access.h>
 #include <internal/cleanup.h>
+#include <internal/kept.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
 
-#include <string.h>
-
 struct coa_chooser coa_chooser_of_organism(const struct coa_organism_file *f)
 {
     /* Only an author's organism is known by its layouts alone. */
-    return (struct coa_chooser){&f->notes, &f->config.acl,
+    return (struct coa_chooser){&f->notes,
+                                &f->config.acl,
                                 f->service == NULL || f->service->can_refuse_hosts,
-                                .warnings = &f->warnings, .timed = f};
+                                .warnings = &f->warnings,
+                                .service = f->service,
+                                .organism = f,
+                                .omitted_keys = f->omitted_keys};
 }
 
-struct coa_chooser coa_chooser_of_module(const struct coa_coalition_file *f, unsigned kind)
+struct coa_chooser coa_chooser_of(const struct coa_organism_file *organism,
+                                  const struct coa_coalition_file *f, unsigned kind,
+                                  const struct coa_service *const *services)
 {
-    const struct coa_module_config *module = coa_module_body(&f->config, kind);
+    const struct coa_module_config *module;
 
-    return (struct coa_chooser){&f->modules[kind], &module->acl, .warnings = &f->warnings,
-                                .randomness = kind == COA_RANDOMNESS ? module : NULL};
+    if (organism != NULL)
+        return coa_chooser_of_organism(organism);
+    module = coa_module_body(&f->config, kind);
+    return (struct coa_chooser){
+        &f->modules[kind], &module->acl, .warnings = &f->warnings, .module = module,
+        .service =
+            services != NULL ? coa_service_of(services, mk_str_of(coa_module_name(kind))) : NULL};
 }
 
 struct coa_chooser coa_chooser_of_issuer(const struct coa_coalition_file *f)
@@ -109,19 +117,27 @@ static const char *choices_credential(const struct mk_acl_clause *clause)
     }
 }
 
-static const struct mk_peer_list *choices_fixed_keys(const struct mk_acl_composition *acl)
+const struct mk_peer_list *coa_choices_only_peers(const struct mk_acl_composition *acl)
 {
+    const struct mk_peer_list *found = NULL;
+
     for (size_t i = 0; i < acl->clauses.n; i++) {
-        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList)
-            return &acl->clauses.v[i].u.peer_list.peers;
+        if (acl->clauses.v[i].tag != mk_acl_clause_PeerList)
+            continue;
+        if (found != NULL)
+            return NULL;
+        found = &acl->clauses.v[i].u.peer_list.peers;
     }
-    return NULL;
+    return found;
 }
 
 static bool choices_name_keys(const struct mk_acl_composition *acl)
 {
-    return mk_acl_first_writers(acl) != NULL || mk_acl_map(acl) != NULL ||
-           choices_fixed_keys(acl) != NULL;
+    for (size_t i = 0; i < acl->clauses.n; i++) {
+        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList)
+            return true;
+    }
+    return mk_acl_first_writers(acl) != NULL || mk_acl_map(acl) != NULL;
 }
 
 /* Level 0 is that of a peer without a quote. */
@@ -179,7 +195,7 @@ int coa_choices_check_writers(const struct coa_chooser *c, struct mk_fault *rete
                         "\"write\"",
                         c->is_issuer ? "get a ticket" : "read and write");
     if (c->can_refuse_hosts && choices_name_keys(c->acl) && mk_acl_first_writers(c->acl) == NULL &&
-        choices_count_hosts(c, choices_fixed_keys(c->acl)) < c->notes->committee.n)
+        choices_count_hosts(c, coa_choices_only_peers(c->acl)) < c->notes->committee.n)
         return mk_fault(reterr, MK_EINVALID,
                         "each host could write with its own key; name the writers in `acl` with "
                         "the clause `listed`, and not `peers`");
@@ -198,24 +214,10 @@ int coa_choices_check_readers(const struct coa_chooser *c, struct mk_fault *rete
 
 /* --- content ---------------------------------------------------------------------------------- */
 
-/* The VRF keys of the seeds 1 and 2, for which the driver of Randomness supplies values unasked. */
-static bool choices_is_example_source(const struct coa_source *s)
-{
-    struct mk_id key;
-
-    if (!mk_str_is(s->scheme, "vrf") || s->params.n != sizeof key.b)
-        return false;
-    memcpy(key.b, s->params.p, sizeof key.b);
-    return strcmp(MK_HEX(&key),
-                  "14e80d8043eb33c3cbf0c32999286511367d6e3a5b91fef2e0bd49431e510696") == 0 ||
-           strcmp(MK_HEX(&key),
-                  "7ccde00ea5971fb3bd2cae8c421a8e5a84989000b1aaba388d948d530e94bb42") == 0;
-}
-
 int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *reterr)
 {
     MK_AUTO_ARENA(arena);
-    struct coa_randomness_content content;
+    void *content;
 
     for (size_t i = 0; i < c->warnings->n; i++) {
         if (coa_warning_is_unpinned(c->warnings, i))
@@ -224,47 +226,38 @@ int coa_choices_check_content(const struct coa_chooser *c, struct mk_fault *rete
                 "a machine's owner could run any program under its TDX pins; pin mr_td, "
                 "rtmr1 and rtmr2, or state partial_pins = true");
     }
-    if (c->randomness == NULL)
+    if (c->service == NULL || c->service->check_exposed == NULL)
         return 0;
-    MK_TRY(mk_decode(&content, coa_module_content_type(COA_RANDOMNESS), c->randomness->content,
-                     &arena, reterr));
-    for (size_t i = 0; i < content.sources.n; i++) {
-        if (choices_is_example_source(&content.sources.v[i]))
-            return mk_fault(reterr, MK_EINVALID,
-                            "anybody could predict source %zu, which has an example's key; make "
-                            "your own with `coalition randomness source`",
-                            i);
-    }
-    return 0;
+    if (c->organism != NULL)
+        return c->organism->content != NULL
+                   ? c->service->check_exposed(c->organism->content, reterr)
+                   : 0;
+    content = mk_arena_take(&arena, c->service->content.type->size);
+    MK_TRY(mk_decode(content, c->service->content.type, c->module->content, &arena, reterr));
+    return c->service->check_exposed(content, reterr);
 }
 
-/* --- time limits ------------------------------------------------------------------------------ */
-
-/* These defaults enter the ids of stored committees, so they cannot change. */
-static int choices_check_limits(const struct coa_organism_file *f, struct mk_fault *reterr)
+static int choices_check_keys(const struct coa_chooser *c, struct mk_fault *reterr)
 {
-    static const struct {
-        const char *type, *key, *effect, *longest;
-    } limits[] = {
-        {"board", "review", "accept a result that nobody has reviewed after one day", "36500d"},
-        {"board", "keep", "delete ended tasks and their results after 7 days", "36500d"},
-        {"workspace", "keep", "delete attachments after 7 days", "365d"},
-    };
-    MK_AUTO_ARENA(arena);
     MK_AUTO_BUF(missing);
-    struct coa_tree root;
 
-    if (f == NULL || f->content_type.n == 0)
-        return 0;
-    MK_TRY(coa_toml_parse(&root, "the file", f->text, &arena, reterr));
-    for (size_t i = 0; i < MK_COUNT(limits); i++) {
-        if (mk_str_is(f->content_type, limits[i].type) &&
-            coa_tree_at(&root, mk_arena_printf(&arena, "content.%s", limits[i].key)) == NULL)
-            mk_buf_printf(&missing, "%sit would %s; state `%s` in [content], such as \"%s\"",
-                          missing.n > 0 ? ". And " : "", limits[i].effect, limits[i].key,
-                          limits[i].longest);
+    for (uint32_t rest = c->omitted_keys, i = 0; rest != 0; rest >>= 1, i++) {
+        const struct coa_needed_key *k = &c->service->needed_keys[i];
+
+        if ((rest & 1) != 0)
+            mk_buf_printf(&missing, "%sit would %s; state `%s` in [content], such as %s",
+                          missing.n > 0 ? ". And " : "", k->otherwise, k->key, k->example);
     }
     return missing.n == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "%s", mk_buf_text(&missing));
+}
+
+/* --- all together ----------------------------------------------------------------------------- */
+
+int coa_choices_check_access(const struct coa_chooser *c, struct mk_fault *reterr)
+{
+    MK_TRY(coa_choices_check_writers(c, reterr));
+    MK_TRY(coa_choices_check_readers(c, reterr));
+    return coa_choices_check_content(c, reterr);
 }
 
 int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const char *listen,
@@ -276,8 +269,7 @@ int coa_choices_check_new(const struct coa_chooser *c, struct mk_str name, const
     /* An issuer's signers need a majority under either trust, and have no history to split. */
     if ((c->is_issuer || coa_choices_check_trust(&c->notes->choices, &t, &why) == 0) &&
         (coa_choices_are_local(c, listen) ||
-         (coa_choices_check_writers(c, &why) == 0 && coa_choices_check_readers(c, &why) == 0 &&
-          coa_choices_check_content(c, &why) == 0 && choices_check_limits(c->timed, &why) == 0)))
+         (coa_choices_check_access(c, &why) == 0 && choices_check_keys(c, &why) == 0)))
         return 0;
     return mk_fault_from(reterr, MK_EINVALID, &why, "%.*s: %s (docs/reference/files.md#choices)",
                          (int)name.n, name.p, why.text);
@@ -331,6 +323,15 @@ void coa_choices_put_writers(struct mk_buf *out, const struct coa_chooser *c)
         mk_buf_put_str(out, ", and the hosts");
     else if (choices_count_hosts(c, listed) > 0)
         mk_buf_put_str(out, "; the file lists hosts too");
+}
+
+void coa_choices_put_kept(struct mk_buf *out, const struct coa_chooser *c)
+{
+    MK_AUTO_ARENA(a);
+
+    mk_buf_put_str(out, coa_kept_data(c->organism, c->service, c->notes->retention, &a));
+    if (c->organism != NULL) /* a module has no journal */
+        mk_buf_put_str(out, "; anything earlier only in a host's journal");
 }
 
 void coa_choices_put_toml(struct mk_buf *out, const struct coa_choices *c,

@@ -207,7 +207,8 @@ static int code_read_stated(struct reader *r, const void **ret, const struct coa
         rv =
             coa_reader_fail(r, table->at,
                             "with its WebAssembly module, [content] is not what the file's neutral "
-                            "form says; get the file or the handshake again from its operator");
+                            "form says; to change a setting, compose the file again with --set "
+                            "KEY=VALUE; otherwise get it again from its operator");
     return rv;
 }
 

@@ -11,7 +11,6 @@
 
 #include <internal/choices.h>
 #include <internal/cleanup.h>
-#include <internal/kept.h>
 #include <coalition/service.h>
 #include <internal/code_key.h>
 #include <mosaik/pins.h>
@@ -45,7 +44,8 @@ struct part {
     const struct mk_peer *owner;              /* when the notes state no operator; may be NULL */
     const struct mk_acl_composition *acl;     /* NULL: not known here */
     const struct coa_organism_file *organism; /* NULL: a module or issuer, or not known here */
-    const struct coa_service *module;         /* NULL: it is none, or this build lacks it */
+    const struct coa_coalition_file *shipper; /* of a module */
+    enum coa_module_kind kind;                /* likewise */
     unsigned needs;
 };
 
@@ -229,14 +229,14 @@ static void handshake_put_choice(json_t *io, const char *key, struct mk_buf *tak
 /* As `doctor` words them. The numbers are those of the first roster. */
 static void handshake_describe_choices(struct part *p)
 {
-    const struct coa_chooser c = p->organism != NULL ? coa_chooser_of_organism(p->organism)
-                                                     : (struct coa_chooser){&p->notes, p->acl};
     const struct mk_tolerance t = mk_tolerance_of(p->notes.trust.rule, p->notes.committee.n);
     struct mk_buf text = {0};
+    struct coa_chooser c;
     json_t *o;
 
-    if (c.acl == NULL)
+    if (p->acl == NULL)
         return;
+    c = coa_chooser_of(p->organism, p->shipper, p->kind, p->h->services);
     o = json_object();
     coa_choices_put_readers(&text, &c);
     handshake_put_choice(o, "reads", &text);
@@ -246,13 +246,9 @@ static void handshake_describe_choices(struct part *p)
         mk_tolerance_describe(&text, MK_TOLERANCE_LIARS, &t, NULL);
         handshake_put_choice(o, "liars", &text);
     }
-    if (p->organism != NULL || p->module != NULL) {
-        MK_AUTO_ARENA(a);
-
-        json_object_set_new(o, "keeps",
-                            mk_json_string(p->organism != NULL
-                                               ? coa_kept_by_file(p->organism, &a)
-                                               : coa_kept_by_module(p->module, &p->notes, &a)));
+    if (c.organism != NULL || c.service != NULL) {
+        coa_choices_put_kept(&text, &c);
+        handshake_put_choice(o, "keeps", &text);
     }
     json_object_set_new(p->o, "choices", o);
 }
@@ -558,7 +554,8 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     snprintf(p.where, sizeof p.where, "%s", name);
     snprintf(p.role, sizeof p.role, "module %s", name);
     p.acl = &body->acl;
-    p.module = h->services != NULL ? coa_service_of(h->services, mk_str_of(name)) : NULL;
+    p.shipper = f;
+    p.kind = kind;
     json_object_set_new(p.o, "instance", json_text(body->instance));
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
     coa_handshake_module_service(h, p.o, &f->config, kind);

@@ -466,7 +466,7 @@ static void page_put_agent(struct mk_buf *out, const json_t *usage)
 {
     mk_buf_put_str(out, "<article id=\"agent\"><h3>For an AI agent</h3>\n"
                         "<p>Create an agent with a key of its own, and give it a mandate:</p>\n"
-                        "<div class=\"use\"><pre>coalition agent new my-agent -o agent --private");
+                        "<div class=\"use\"><pre>coalition agent new my-agent -o agent");
     for (size_t i = 0; i < json_array_size(usage); i++)
         page_put_between(out, "\n", json_array_get(usage, i), "allow", "");
     mk_buf_put_str(

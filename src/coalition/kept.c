@@ -39,8 +39,8 @@ static const char *kept_limit(const struct mk_surface_spec *spec, struct mk_str 
         (double)kept.bytes / (1 << 20));
 }
 
-const char *coa_kept_streams(const struct coa_organism_file *f, const struct coa_service *module,
-                             struct mk_str promised, struct mk_arena *a)
+const char *coa_kept_data(const struct coa_organism_file *f, const struct coa_service *module,
+                          struct mk_str promised, struct mk_arena *a)
 {
     struct kept_stream {
         const char *name, *limit;
@@ -63,24 +63,8 @@ const char *coa_kept_streams(const struct coa_organism_file *f, const struct coa
         if (i + 1 == streams.n || strcmp(s->limit, s[1].limit) != 0)
             mk_buf_printf(&text, " (%s)", s->limit);
     }
-    return streams.n == 0 ? NULL
-                          : mk_arena_printf(a, "the stream%s %s", streams.n > 1 ? "s" : "",
-                                            mk_buf_text(&text));
-}
-
-const char *coa_kept_by_file(const struct coa_organism_file *f, struct mk_arena *a)
-{
-    const char *streams = coa_kept_streams(f, NULL, f->notes.retention, a);
-
-    return mk_arena_printf(a, "the present data%s%s; anything earlier only in a host's journal",
-                           streams != NULL ? ", and " : "", streams != NULL ? streams : "");
-}
-
-const char *coa_kept_by_module(const struct coa_service *module, const struct coa_notes *notes,
-                               struct mk_arena *a)
-{
-    const char *streams = coa_kept_streams(NULL, module, notes->retention, a);
-
-    return mk_arena_printf(a, "the present data%s%s", streams != NULL ? ", and " : "",
-                           streams != NULL ? streams : "");
+    if (streams.n == 0)
+        return "the present data";
+    return mk_arena_printf(a, "the present data, and the stream%s %s", streams.n > 1 ? "s" : "",
+                           mk_buf_text(&text));
 }

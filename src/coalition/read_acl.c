@@ -153,14 +153,18 @@ static const struct clause_kind {
     {"any-issuer", mk_acl_clause_RecogniseAnyIssuer, FIELDS(any_fields)},
 };
 
+#define ACL_EXAMPLE                                                                                \
+    "write it as acl = [{ require = \"listed\", peers = [\"PEER ID\"] }, { require = \"readers\" " \
+    "}] "                                                                                          \
+    "(docs/reference/files.md#acl-clauses)"
+
 static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struct clause_kind **ret)
 {
     const struct coa_tree *require = coa_tree_key(n, MK_STR("require"));
     int rv;
 
     if (require == NULL)
-        return coa_reader_fail(r, n->at,
-                               "a clause has no require; write { require = \"...\", ... }");
+        return coa_reader_fail(r, n->at, "a clause of acl has no require; " ACL_EXAMPLE);
     rv = coa_read_expect(r, require, TOML_TEXT);
     if (rv != 0)
         return rv;
@@ -188,9 +192,9 @@ static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk
     char what[64];
     int rv;
 
-    rv = coa_read_expect(r, n, TOML_TABLE);
-    if (rv == 0)
-        rv = acl_find_kind(r, n, &kind);
+    if (n->kind != TOML_TABLE)
+        return coa_reader_fail(r, n->at, "an item of acl is not a clause; " ACL_EXAMPLE);
+    rv = acl_find_kind(r, n, &kind);
     if (rv != 0)
         return rv;
     in.clause.tag = kind->tag;
@@ -220,9 +224,8 @@ int coa_read_acl(struct reader *r, const struct coa_tree *n, const struct field 
     int rv;
 
     (void)f;
-    rv = coa_read_expect(r, n, TOML_ARRAY);
-    if (rv != 0)
-        return rv;
+    if (n->kind != TOML_ARRAY)
+        return coa_reader_fail(r, n->at, "acl is not an array of clauses; " ACL_EXAMPLE);
     if (n->n > MK_ACL_CLAUSES_MAX)
         return coa_reader_fail(r, n->children[MK_ACL_CLAUSES_MAX].at,
                                "an acl has at most %u clauses", MK_ACL_CLAUSES_MAX);

@@ -682,12 +682,18 @@ int coa_reader_no_coalition(struct reader *r, const struct coa_tree *root, const
 
 static int node_kind_of(struct reader *r, const struct coa_tree *root, enum coa_file_kind *ret)
 {
-    /* If the user forgot the kind, the organism parser's message helps more. */
-    bool organism = coa_tree_key(root, MK_STR("instance_name")) == NULL &&
-                    (coa_tree_key(root, MK_STR("surface")) != NULL ||
-                     coa_tree_key(root, MK_STR("content")) != NULL);
+    /* If the user forgot the kind, the message of that kind's parser helps more. */
+    static const char *const of_organisms[] = {"surface", "content", "committee", "acl", "name"};
 
-    *ret = organism ? COA_FILE_ORGANISM : COA_FILE_COALITION;
+    *ret = COA_FILE_COALITION;
+    if (coa_tree_key(root, MK_STR("instance_name")) == NULL) {
+        for (size_t i = 0; i < MK_COUNT(of_organisms); i++) {
+            if (coa_tree_key(root, mk_str_of(of_organisms[i])) != NULL)
+                *ret = COA_FILE_ORGANISM;
+        }
+        if (coa_tree_key(root, MK_STR("chain_id")) != NULL)
+            *ret = COA_FILE_LATTICE;
+    }
     for (size_t i = 0; i < root->n; i++) {
         const struct coa_tree *n = &root->children[i];
 

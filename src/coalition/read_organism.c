@@ -230,6 +230,14 @@ static int organism_take_typed(struct reader *r, const struct content_input *in,
             "unknown content type \"%s\"; `coalition services` lists the types, "
             "and any other content is given as hex%s",
             in->type.p, coa_code_hint(in->table));
+    for (unsigned i = 0; f->service->needed_keys != NULL && i < 32; i++) {
+        const char *key = f->service->needed_keys[i].key;
+
+        if (key == NULL)
+            break;
+        if (coa_tree_key(in->table, mk_str_of(key)) == NULL)
+            f->omitted_keys |= 1u << i;
+    }
     return coa_content_read(r, &f->content, &f->config.content, in->table, f->service, &f->config);
 }
 
@@ -250,8 +258,8 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
     if (neutral == MK_EMALFORMED && !known)
         return coa_reader_fail_for(
             r, in->content.table->at, MK_CAUSE_UNKNOWN_CONTENT,
-            "unknown content type \"%s\", and its neutral form %s; compose an "
-            "edited file again, or ask its operator for it",
+            "unknown content type \"%s\", and its neutral form %s; to change a setting, compose "
+            "the file again with --set KEY=VALUE; otherwise ask its operator for it",
             in->content.type.p, why.text);
     if (neutral == MK_ENOTFOUND && !known && r->for_pins && coa_neutral_take_content(f) == 0)
         return 0;

@@ -185,6 +185,9 @@ def closed(_):
     for key in (), ('--key', 'north.key'):
         ran = north.run(*ADD, *key)
         assert ran.returncode == 1 and 'not among the writers' in ran.stderr, ran
+    said = north.does('get', 'node', '-c', 'pledges', 'ann', *WAIT, status=1)
+    assert 'may neither read nor write' in said and 'a host can read with `--key node/node.key`' in said, said
+    assert north.does('get', 'node', '-c', 'pledges', 'ann', '--key', 'node/node.key', *WAIT).strip() == '5'
     south.does('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example', *WAIT)
     assert 'south.example' in north.does('atlas', 'list', 'site', *WAIT)
     atlas = tomllib.loads(json.loads((north.folder / 'harbour.json').read_text())['files'][0]['text'])['atlas']
@@ -311,20 +314,84 @@ def founds_once(_):
 
 
 def refusals(_):
-    """a failed start says why and leaves nothing running; other files and a stranger's settings are not taken"""
+    """a failed start says why, leaves nothing running, and takes a corrected file; other files and a stranger's settings are not taken"""
     with alone('busy') as busy:
         write(busy.folder, 'notes.settings.toml', 'a_stranger = "wrote this"')
         assert '--dir' in busy.does('host', 'start', 'notes.toml', status=2)
         with socket.create_server(('127.0.0.1', busy.port)):
             said = busy.does(*NOTES, status=1)
         assert 'in use' in said and 'will not be restarted' in said and not busy.processes(), said
-        assert busy.facts('host', 'start', 'node', '--wait', *WAIT)['ready']
+        (busy.folder / 'notes.toml').unlink()
+        busy.does('compose', 'organism', 'corrected', 'map.toml', '--key', 'own.key', '--hosts', 'busy.host', '-o', 'notes.toml')
+        assert busy.facts(*NOTES, '--wait', *WAIT)['ready']
+        busy.does('put', 'notes.toml', 'key', 'value', '--key', 'own.key', *WAIT)
+        assert 'node.key' not in busy.does('get', 'node', 'key', *WAIT, status=1)
         north.send('harbour.json', busy)
         assert 'other files' in busy.does(*START, status=1)
         assert 'host join' in busy.does(*START, '--force', status=1)
         assert '--force' in busy.does(*NOTES, '--http', free_port(), status=1)
         first = busy.processes()
         assert busy.facts(*NOTES, '--http', free_port(), '--force', '--wait', *WAIT)['ready'] and busy.processes() != first
+        busy.does('host', 'stop', 'node')
+        write(busy.node, 'state/found-once', '')  # as if it had stopped while it waited for other hosts
+        assert 'other files' in busy.does(*START, status=1)
+
+
+def omitting(owner, head, *modules):
+    """Starts a coalition on loopback whose files admit everybody without saying so, and returns the node's file."""
+    committee = f'committee = ["{(owner.folder / f"{owner.name}.host").read_text().strip()}"]\n'
+    operator = f'operator = "{owner.does("key", "show", "own.key").strip()}"\n'
+    write(owner.folder, 'open.toml', operator + head + (''.join(f'{table}\nacl = []\n{committee}' for table in modules) or committee))
+    owner.does('host', 'start', 'open.toml', '--dir', 'node', '--wait', *WAIT)
+    return owner.node / 'node.toml'
+
+
+def opened_later(_):
+    """what was open only because of loopback gets no other address, by a command, an edit or a fork, until its file says who may come"""
+    with alone('trial') as owner:
+        config = omitting(owner, (owner.folder / 'map.toml').read_text())
+        url, local = f'wss://127.0.0.1:{free_port()}/notes', config.read_text()
+        assert 'anybody could read and write' in owner.does('host', 'address', 'node', url, status=2) and config.read_text() == local
+        owner.does('host', 'stop', 'node')
+        owner.does('fork', 'node', '-o', 'fork', '--at', url, '--listen', f'127.0.0.1:{free_port()}', '--force', '--timeout', 1)
+        config.write_text(re.sub('advertise.*', f'advertise = "{url}"', local))
+        try:
+            for node in 'node', 'fork':
+                assert 'has run only on loopback' in owner.does('host', 'start', node, status=1)
+        finally:
+            owner.run('host', 'stop', 'fork')
+        file, = owner.node.glob('public/*/*.toml')
+        omits = file.read_text()
+        file.write_text('public = "write"\n' + omits)
+        assert owner.facts('host', 'start', 'node', '--wait', *WAIT)['ready']
+        owner.does('host', 'stop', 'node')
+        file.write_text(omits)  # as on a host of release 0.7.0 that others have always reached
+        assert owner.facts('host', 'start', 'node', '--wait', *WAIT)['ready']
+
+
+def forked_modules(_):
+    """beyond loopback, a fork closes a module and an issuer that were open by an omission"""
+    with alone('heir') as owner:
+        omitting(owner, 'schema_version = 1\ninstance_name = "open"\n', '[atlas]\ninstance = "default"', '[ticket_issuer]\nname = "default"')
+        owner.does('host', 'stop', 'node')
+        for name, at, is_closed in ('far', 'wss://127.0.0.1:1/far', True), ('near', '127.0.0.1:1', False):
+            owner.does('fork', 'node', '-o', name, '--at', at, '--force', '--timeout', 1)
+            keys = {owner.does('key', 'show', f'{name}/{key}.key').strip() for key in ('node', 'operator')}
+            forked = tomllib.loads((owner.folder / name / tomllib.loads((owner.folder / name / 'node.toml').read_text())['components'][0]['file']).read_text())
+            for table in 'atlas', 'ticket_issuer':
+                assert [set(clause['peers']) for clause in forked[table]['acl']] == [keys] * is_closed, forked
+
+
+def rotated_open(_):
+    """a rotation opens nothing by an omission"""
+    with alone('mover') as owner:
+        owner.does(*NOTES, '--wait', *WAIT)
+        text = re.sub(r'(?ms)^acl\b.*?"readers" \}\]\n', '', (owner.folder / 'notes.toml').read_text()).replace('@127', '@wss://127')
+        rotate = 'rotate', 'node', 'next.toml', '--key', 'own.key', '-o', 'next', '--dry-run'
+        write(owner.folder, 'next.toml', text)
+        assert 'anybody could read and write' in owner.does(*rotate, status=2)
+        write(owner.folder, 'next.toml', 'public = "write"\n' + text)
+        assert 'a dry run' in owner.does(*rotate)
 
 
 def differing_files(_):
@@ -462,8 +529,8 @@ def society(_):
 write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
-    main(founding, edited, uncopied, no_rollback, closed, changed_result, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
-         no_supervisor, unsupervised_program, deleted_society, society)
+    main(founding, edited, uncopied, no_rollback, closed, changed_result, crash, moved, joined, composite, programs, founds_once, refusals, opened_later, forked_modules,
+         rotated_open, differing_files, other_user, unit, no_supervisor, unsupervised_program, deleted_society, society)
 finally:
     for each in owners:
         each.run('host', 'stop', 'node')

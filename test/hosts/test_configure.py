@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """`coalition host` and `coalition page` on files alone. Speaks TAP."""
+import subprocess
 import time
 import tomllib
 from pathlib import Path
 
 import program
-from frame import ROOT, facts, main, refused, write
+from frame import PROGRAM, ROOT, Missing, facts, main, refused, write
 
 HERE = ('--dir', '.')
 MEMBER = 'a71b4ac5e3a926cd45cb00def14e609493a5fc8af3ea775f882cb5c47cb1eb06@127.0.0.1:7701'
@@ -131,6 +132,27 @@ def omissions(folder):
     assert tomllib.loads(Path(folder, 'local/node.toml').read_text())['listen'] == '127.0.0.1:7700'
 
 
+def own_addresses(folder):
+    """hosts of one machine listen at their own addresses, and on all only if the machine lacks theirs"""
+    inside = 'unshare', '-rn', 'sh', '-c', 'ip link set lo up && ip address add 10.9.0.1/32 dev lo && exec "$@"', '-'
+    if subprocess.run(['env', *inside, 'true'], capture_output=True, check=False).returncode != 0:
+        raise Missing('needs a network namespace and ip')
+    for address, listen in ('10.9.0.1', '10.9.0.1:7700'), ('10.9.0.2', '0.0.0.0:7700'), ('localhost', '127.0.0.1:7700'):
+        examples(folder, contact(folder, address))
+        subprocess.run([*inside, PROGRAM, *CONFIGURE, '--force'], cwd=folder, capture_output=True, check=True)
+        assert tomllib.loads(Path(folder, 'node.toml').read_text())['listen'] == listen
+
+
+def retried(folder):
+    """a node file with which nothing was founded is replaced without --force, and kept aside"""
+    write(folder, 'superchain.toml', 'schema_version = 1\ninstance_name = "c"\n'
+          f'atlas = {{ instance = "a", acl = [], committee = ["{contact(folder, "127.0.0.1")}"] }}\n')
+    facts(*CONFIGURE, '--found', cwd=folder)
+    first = Path(folder, 'node.toml').read_text()
+    facts(*CONFIGURE, '--found', '--http', '81', cwd=folder)
+    assert Path(folder, 'node.toml.old').read_text() == first != Path(folder, 'node.toml').read_text()
+
+
 def links(folder):
     """page prints a link to where the node listens"""
     examples(folder, contact(folder, 'a.example'))
@@ -147,4 +169,4 @@ def links(folder):
     refused(2, 'no node file', 'page', 'none', cwd=folder)
 
 
-main(init, configure, relative, unhosted, mistakes, omissions, links)
+main(init, configure, relative, unhosted, mistakes, omissions, own_addresses, retried, links)

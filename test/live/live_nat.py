@@ -48,23 +48,32 @@ def transfer(wan, committee):
 
 
 def doors(wan, committee):
-    """two agents behind two NATs verify each other's acts, and a third does so through a proxy"""
+    """two agents behind two NATs verify each other's acts, and a third does so through a proxy; no relay opens one without an `acl`"""
     file = wan.dir / 'coalition.toml'
     file.write_text('schema_version = 1\ninstance_name = "far"\n')
-    homes = {name: wan.dir / name for name in ('ann', 'ben', 'clerk')}
+    homes = {name: wan.dir / name for name in ('ann', 'ben', 'clerk', 'silent')}
     for name, home in homes.items():
-        ask('agent', 'new', name, '-o', home)
+        ask('agent', 'new', name, '-o', home, *(['--public'] if name != 'silent' else []))
         (home / 'mandate.toml').write_text(MANDATE)
+    omitting = homes['silent'] / 'agent.toml'
+    omitting.write_text(omitting.read_text().replace('\nacl =', '\n# acl ='))
     with contextlib.ExitStack() as stack:
         def start(name, env=None):
-            others = [f'--with={home}' for home in (committee.file, *homes.values()) if home != homes[name]]
+            others = [f'--with={home}' for home in (committee.file, *homes.values()) if home not in (homes[name], homes['silent'])]
             return stack.enter_context(Door(file, '--home', homes[name], *others, under=wan.command(name), env=env))
+        silent = stack.enter_context(Door(file, '--home', homes['silent'], f'--with={committee.file}', under=wan.command('ben')))
+        silent.tool('say', once='hello', text='for this machine')
         agents = [start('ann'), start('ben'), start('clerk', os.environ | wan.proxy('office'))]
         for i, speaker in enumerate(agents):
             ref = speaker.tool('say', once='hello', text=f'from {i}')['ref']
             for hearer in agents:
                 heard, = until(lambda: hearer.value('verify', ref=ref)['items'], f'{ref} to be heard')  # noqa: B023
                 assert f'from {i}' in heard['untrusted'].values(), heard
+        assert silent.value('read', surface='silent:acts')['items']
+        known = [f'--with={home}' for home in (committee.file, homes['silent'], homes['ben'])]
+        stranger = stack.enter_context(Door(file, *known, '--timeout=3', under=wan.command('ann')))
+        until(lambda: stranger.value('read', surface='ben:acts').get('items'), 'the public agent on the same machine')
+        assert 'error' in stranger.value('read', surface='silent:acts')
     assert f'{wan.ip["a"]}:{PORT}' in wan.proxied
 
 

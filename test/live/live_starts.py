@@ -249,9 +249,9 @@ def _():
 
 @way('services', 'agent new')
 def _():
-    """an agent is as doctor states"""
+    """no stranger reads a new agent"""
     must('agent', 'new', 'ann', '-o', 'ann')
-    services('ann/agent.toml')
+    assert services('ann/agent.toml') == {'ann': (False, False)}
 
 
 def no_way_is_missing(_):

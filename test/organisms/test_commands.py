@@ -107,7 +107,7 @@ def atelier_without_chain(folder):
         node = Node(folder, name)
         # A wildcard would not do: it stands for the machine's addresses, and here loopback is the only one.
         node.keys['advertise'] = f'wss://{node.listen}/node' if name == 'proxied' else node.listen
-        file = write(node.folder, 'a.toml', toml_lines(committee=[node.contact]) + run('services', 'atelier', '--example')[1])
+        file = write(node.folder, 'a.toml', toml_lines(committee=[node.contact], public='write') + run('services', 'atelier', '--example')[1])
         with node.running([file], '--found'):
             facts('committee', file, '--wait', '--timeout', int(PATIENCE))
             status, out, _ = run('doctor', node.file)

@@ -74,8 +74,9 @@ def new_states_choices(folder):
         assert stated('ledger/ledger.toml')['trust'] == 'majority'
         assert 'anybody could read and write' in found_in_the_open('ledger/ledger.toml', f'ledger/{member}')
 
-        for name in 'public', 'private':
-            facts('agent', 'new', name, '-o', name, '--listen', '192.0.2.1:7700', f'--{name}')
+        for name, options in ('public', ['--public']), ('private', []):
+            facts('agent', 'new', name, '-o', name, '--listen', '192.0.2.1:7700', *options)
+            assert ({'require': 'readers'} in stated(f'{name}/agent.toml')['acl']) == (name == 'private')
             assert (said := found_in_the_open(f'{name}/agent.toml', f'{name}/peer.key')) is None, said
 
 
@@ -84,7 +85,6 @@ def new_asks_owners(folder):
     with contextlib.chdir(folder):
         refused(2, '--hosts needs --pool-readers', 'lattice', 'new', 'mix', '--only', 'zipnet,unseal', '--hosts', 'a.deal', '-o', 'made')
         refused(2, 'expected `all` alone', 'lattice', 'new', 'mix', '--only', 'zipnet,unseal', '--pool-readers', 'bob', '-o', 'made')
-        refused(2, 'add --public', 'agent', 'new', 'ann', '-o', 'made', '--listen', '192.0.2.1:7700')
         assert not os.path.exists('made')
         refused(2, '`--admit all`', 'bridge', 'new', '-o', 'shop', '--hidden')
         assert not os.path.exists('shop/coalition.toml')
@@ -95,7 +95,7 @@ def new_asks_owners(folder):
                 '--wrapped', '0x' + '33' * 20, '--listen', '192.0.2.1:7700', '-o', 'bot')
 
         peer = facts('agent', 'new', 'ann', '-o', 'ann')['peer']
-        write('ann', 'agent.toml', f'committee = ["{peer}@192.0.2.1:7700"]\n' + Path('ann/agent.toml').read_text())
+        write('ann', 'agent.toml', f'committee = ["{peer}@192.0.2.1:7700"]\n' + Path('ann/agent.toml').read_text().replace('\nacl =', '\n# acl ='))
         write('.', 'empty.toml', 'schema_version = 1\ninstance_name = "empty"\n')
         status, _, said = run('agent', 'do', 'ann', 'say', 'hello', '--file', 'empty.toml')
         assert status != 0 and 'anybody could read and write' in ' '.join(said), said

@@ -73,6 +73,8 @@ def kinds(folder):
     refused(2, 'this is a coalition file', 'up', SUPERCHAIN, '--with', SUPERCHAIN)
     lattice = write(folder, 'l.toml', 'schema_version = 1\nkind = "lattice"\nname = "l"\n')
     refused(2, 'this is a lattice file', 'freeze', lattice)
+    refused(2, 'kind = "organism"', 'up', write(folder, 'o.toml', 'schema_version = 1\nname = "o"\n'))
+    refused(2, 'has no kind', 'handshake', write(folder, 'l.toml', 'schema_version = 1\nname = "l"\nchain_id = 1\n'), '-o', f'{folder}/site')
 
 
 def maps(folder):
@@ -181,9 +183,9 @@ def components(folder):
     with socket.create_server(('127.0.0.1', 0)) as taken:
         address = '127.0.0.1:%d' % taken.getsockname()[1]
         node = write(folder, 'node.toml', head.replace('127.0.0.1:0', address) + ']\n')
-        refused(1, f'listen: cannot listen on {address}: Address already in use', 'node', node)
+        refused(1, f'listen: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'node', node)
         node = write(folder, 'node.toml', f'http = "{address}"\n{head}]\n')
-        refused(1, f'http: cannot listen on {address}: Address already in use', 'node', node)
+        refused(1, f'http: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'node', node)
 
 
 def edited(folder):

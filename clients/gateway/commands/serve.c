@@ -72,7 +72,6 @@ static int serve_make_directory(const struct door *guest, const char *path, stru
                                   .speaks = speaks,
                                   .judges = speaks + 1,
                                   .mandate = serve_mandate(guest, a),
-                                  .closed = true,
                                   .key = &guest->key};
     uint8_t name[SERVE_NAME_BYTES];
     struct mk_peer peer;

@@ -15,8 +15,6 @@
 #include "web/http.h"
 #include "web/retry.h"
 
-#include <mosaik/http_guard.h>
-
 #include <string.h>
 #include <unistd.h>
 
@@ -211,12 +209,7 @@ static int service_new(struct coa_tool *t)
         *judge = mk_id_hex(&id, mk_arena_take(&t->arena, MK_ID_HEX));
     }
     plan.judges = judges;
-    plan.closed = coa_tool_has(t, "--private");
     plan.is_public = coa_tool_has(t, "--public");
-    if (plan.listen != NULL && !plan.closed && !plan.is_public &&
-        !mk_http_is_loopback(mk_str_of(plan.listen)))
-        return coa_tool_misuse(
-            t, "--listen: add --public if anybody may read the agent's streams, or else --private");
     plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
     status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
     made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
@@ -473,9 +466,9 @@ static const char *const new_help[] = {
     "--speaks: A stream that the agent publishes: `acts` (its actions; the default), `forecasts`, "
     "`opinions`, or your own as NAME:LAYOUT; up to two",
     "--judge: The name or stable id of an organism whose questions the agent forecasts",
-    "--listen: Where other machines read the agent's streams (default: any loopback port)",
-    "--private: Let only the agent itself read its streams, as `agent join` does",
-    "--public: Let anybody read them; --listen beyond loopback needs this or --private",
+    "--listen: Where the agent serves its streams (default: any loopback port)",
+    "--public: Let anybody read them, such as a service that enrols the agent (default: only the "
+    "agent itself)",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
 #define HELP_ARTIFACT \
@@ -514,7 +507,7 @@ static const struct coa_command commands[] = {
      "url, token_file, peer, example", service_gateway, gateway_help, true},
     {"agent new",
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR] "
-     "[--private | --public]",
+     "[--public]",
      "Create an agent directory without joining a society.\n"
      "It contains the agent's keys, constitution and mandate.",
      "name, stable_id, peer", service_new, new_help, true},

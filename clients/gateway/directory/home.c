@@ -72,7 +72,7 @@ static void home_put_acl(struct mk_buf *out, const struct mk_key *agent)
 
     home_reader_key(&reader, agent);
     coa_toml_put(out,
-                 "\n# Only the agent itself reads its streams."
+                 "\n# Only these keys read its streams, and the first two are its own."
                  "\nacl = [{ require = \"peers\", peers = [\"%s\", \"%s\"] }, "
                  "{ require = \"readers\" }]\n",
                  MK_HEX(&agent->peer), MK_HEX(&reader.peer));
@@ -95,10 +95,10 @@ static void home_put_constitution(struct mk_buf *out, const struct door_home_pla
     coa_toml_head(out, "organism", mk_str_of(plan->name), operator_);
     if (plan->listen != NULL)
         coa_toml_put(out, "committee = [\"%s@%s\"]\n", MK_HEX(&key->peer), plan->listen);
-    if (plan->closed)
-        home_put_acl(out, key);
-    else if (plan->is_public)
+    if (plan->is_public)
         coa_toml_publisher(out, &key->peer);
+    else
+        home_put_acl(out, key);
     coa_toml_put(out, "\n# A change below begins a new deployment, with empty streams.");
     coa_toml_content(out, "agent", NULL, NULL);
     coa_toml_text(out, "mission", mk_str_of(plan->mission));
@@ -317,7 +317,11 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     if (rv != 0)
         return rv;
     d->net = mk_node_network(h->node);
-    mk_network_expose(d->net); /* others verify its acts, wherever it runs */
+    /* Its readers verify its acts wherever it runs, but an omission admits none through a relay. */
+    if (coa_choices_check_access(
+            (const struct coa_chooser[]){coa_chooser_of_organism(h->component->organism)}, NULL) ==
+        0)
+        mk_network_expose(d->net);
     home_reader_key(&h->reader_key, &d->key);
     rv = mk_network_open(d->loop, &h->reader, &reader, reterr);
     if (rv == 0)

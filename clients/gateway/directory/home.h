@@ -11,9 +11,8 @@ struct door_home_plan {
     const char *listen;                        /* "host:port"; NULL: any port of loopback */
     const char *const *speaks, *const *judges; /* each ends with NULL */
     const char *mandate;                       /* its text; NULL: the default */
-    bool closed;                               /* nobody else may read its streams */
     const struct mk_key *key;                  /* NULL: a new one */
-    bool is_public;                            /* its file says that anybody may read them */
+    bool is_public;                            /* anybody may read its streams; else nobody */
 };
 int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
                    struct mk_fault *reterr);

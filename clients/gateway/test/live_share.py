@@ -42,7 +42,7 @@ class Bed:
         """A HOME that knows its coalition."""
         home = self.folder / within / f'home{next(self.numbers)}'
         home.parent.mkdir(parents=True, exist_ok=True)
-        checked('agent', 'new', name or home.name, '-o', str(home))
+        checked('agent', 'new', name or home.name, '-o', str(home), '--public')
         shutil.copy(self.file, home / 'coalition.toml')
         return str(home)
 

@@ -81,7 +81,7 @@ def copies() -> None:
 def mistakes() -> None:
     """an edited file, another organism and the former key are refused"""
     edit('100.toml', 'edited.toml', ('= 100', '= 200'))
-    fails(2, 'compose an edited file again', 'rotate', 'north', 'edited.toml', *KEEP, *HEIR, '-o', 'no')
+    fails(2, 'compose the file again with --set', 'rotate', 'north', 'edited.toml', *KEEP, *HEIR, '-o', 'no')
     fails(2, 'does not list', 'rotate', 'north', compose(1, *HEIR, name='other'), *KEEP, *HEIR, '-o', 'no')
     fails(2, peer('heir'), 'rotate', 'north', compose(2, *OPERATOR), *KEEP, *OPERATOR, '-o', 'no')
 

@@ -82,7 +82,7 @@ class Economy(Lab):
         for number, (name, rent) in enumerate(RENTS.items(), 2):
             self.provide(name, number, dollars(rent * 3600 // self.grant_s)[1:], '--rail', self.parties[name].file)
         for name, money in ('buyer', DEPOSIT), ('packer', 0):
-            output('coalition', 'agent', 'new', name, '-o', name)
+            output('coalition', 'agent', 'new', name, '-o', name, '--public')
             Path(name, 'mandate.toml').write_text(MANDATE)
             self.parties[name] = self.rail.equip(Path(name).resolve(), money)
         with open('packer/agent.toml', 'a') as file:

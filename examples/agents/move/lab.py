@@ -134,7 +134,7 @@ class Lab(contextlib.ExitStack):
 
     def make_agent(self, name: str, image: str, *, career: int, grant: str, move: str, window: str = '1s') -> None:
         """A HOME of that name for nomad.py. move: more lines for move.toml."""
-        output('coalition', 'agent', 'new', name, '-o', name, '--judge', 'example.weather')
+        output('coalition', 'agent', 'new', name, '-o', name, '--public', '--judge', 'example.weather')
         with open(f'{name}/agent.toml', 'a') as file:
             file.write(f'params = {{ sure = 75, career = {career} }}\n\n[life]\nwindow = "{window}"\nlinger = "1s"\n'
                        f'capital = "1.00"\nworkload = "workload.toml"\ngrant = "{grant}"\n')

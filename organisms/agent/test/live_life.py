@@ -90,7 +90,7 @@ class Bed:
 
     def make(self, name):
         if name not in self.made:
-            self.made[name] = ask('agent', 'new', name, '-o', str(self.folder / name), '--judge', 'example.weather',
+            self.made[name] = ask('agent', 'new', name, '-o', str(self.folder / name), '--public', '--judge', 'example.weather',
                                   '--speaks', 'forecasts', '--speaks', 'acts')
         return self.made[name]
 

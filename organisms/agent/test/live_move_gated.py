@@ -184,7 +184,7 @@ class Gated(Bed):
         self.score(peer(self.home / 'peer.key'), 1, lambda score: score > 7000)
         self.stop()
         clauses = [f'{{ require = "reputation", organism = "{stable_id("reputation")}", floor = 0.6 }}', *more]
-        edit(self.home / 'agent.toml', 'operator ', f'acl = [{", ".join(clauses)}]\noperator ')
+        edit(self.home / 'agent.toml', f'{{ require = "peers", peers = ["{peer(self.home / "peer.key")}"] }}', ', '.join(clauses))
 
     def machine(self, hop):
         """The directory of the agent's successor with that number, once it has its inheritance."""

@@ -116,7 +116,7 @@ def figures():
 
 def make_home(folder):
     home = pathlib.Path(folder, 'home')
-    made = ask('agent', 'new', 'example.prophet', '-o', str(home), '--mission', 'says each evening whether it will rain',
+    made = ask('agent', 'new', 'example.prophet', '-o', str(home), '--public', '--mission', 'says each evening whether it will rain',
                '--speaks', 'forecasts', '--speaks', 'acts', '--judge', 'example.weather')
     (home / 'agent.toml').write_text((home / 'agent.toml').read_text() + (PROPHET / 'life.part').read_text())
     (home / 'mandate.toml').write_text((PROPHET / 'mandate.toml').read_text())

@@ -55,7 +55,7 @@ async def eventually(condition, what):
 async def agent(b, name, funds=0, life='share = 0'):
     """Its gateway runs in this process, with `home`, `party` and `peer` added."""
     home = Path(b.folder, name)
-    made = ask('agent', 'new', name, '-o', str(home), '--speaks', 'acts')
+    made = ask('agent', 'new', name, '-o', str(home), '--public', '--speaks', 'acts')
     with open(home / 'agent.toml', 'a') as file:
         file.write(f'\n[life]\nlinger = 0\n{life}\n')
     assert '\n# pay ' in (home / 'mandate.toml').read_text()

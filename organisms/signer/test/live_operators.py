@@ -2,6 +2,7 @@
 import contextlib
 import os
 import time
+import tomllib
 from pathlib import Path
 
 import mosaik
@@ -79,14 +80,16 @@ def leavers(folder):
 
 
 def rotation(folder):
-    """a rotation that was interrupted goes on, and ends the old generation"""
-    nodes, following = [Node(folder, name) for name in 'ab'], folder + '/vault.2.toml'
+    """a rotation that was interrupted goes on, and ends the old generation; the next states the trust that it omitted"""
+    nodes, following = [Node(folder, name) for name in 'abc'], folder + '/vault.2.toml'
     operator = facts('key', 'new', folder + '/operator')['peer']
     file = file_of(folder, operator, 2, nodes)
     rotate = ('signer', 'rotate', file, '--key', folder + '/operator', '--overlap', '1s')
     with founded(nodes, file):
         old = facts('signer', 'create', file, *WAIT)['key']
+        Path(file).write_text(Path(file).read_text().replace('trust = "all"', ''))  # as release 0.7.0 founded it
         until(lambda: run(*rotate, '--timeout', 1)[0] == 3 and os.path.exists(following), 'the next file')
+    assert tomllib.loads(Path(following).read_text())['trust'] == 'majority'
     with founded(nodes, file, following):
         assert sign(file, b'x')['key'] == old
         assert facts(*rotate, *WAIT)['key'] == sign(following, b'x')['key'] != old

@@ -22,6 +22,7 @@
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/node.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -204,6 +205,25 @@ int agent_check_pin_early(const char *path, const char *expect)
     return status;
 }
 
+/* For a command without a key. A peer cannot connect to itself, so a host's key is of use only if
+ * there are other hosts. */
+static const char *agent_suggest_key(struct agent *a, const char *path)
+{
+    const char *dir = target_directory(path);
+    const char *beside = mk_files_join(&a->arena, dir, MK_STR("operator.key"));
+    const char *operators = path_exists(beside) ? target_fill(", such as `--key @`", beside)
+                            : path_exists("operator.key") ? ", such as `--key operator.key`"
+                                                          : ", such as the operator's";
+    const char *hosts = mk_files_join(&a->arena, dir, MK_STR("node.key"));
+    struct mk_status_answer *members;
+
+    if (target_kind_of(path) != TARGET_NODE || !path_exists(hosts) ||
+        agent_members(a, &members) < 2)
+        return operators;
+    return mk_arena_printf(&a->arena, "%s; a host can read with `--key %s`", operators,
+                           target_fill("@", hosts));
+}
+
 static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
 {
     struct mk_fault fault = {{0}};
@@ -250,7 +270,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     if (rv == 0 && a->pin < COA_PIN_TRUST) /* a pin does not cover the issuers' keys */
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
-        complain_as_client(a->has_key ? &a->key.peer : NULL);
+        complain_as_client(a->has_key ? &a->key.peer : NULL, agent_suggest_key(a, path));
         target_hint_later_hosts(a->net);
         agent_learn_society(a, target_directory(path));
         agent_learn_node(a, path);

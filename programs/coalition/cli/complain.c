@@ -67,13 +67,13 @@ enum status status_of(int err)
 /* --- advice ----------------------------------------------------------------------------------- */
 
 static char complain_unlisted_advice[384], complain_writer_advice[384];
-static char complain_enrolment_advice[128];
+static char complain_enrolment_advice[384];
 
-void complain_as_client(const struct mk_peer *peer)
+void complain_as_client(const struct mk_peer *peer, const char *better)
 {
     if (peer == NULL)
         snprintf(complain_unlisted_advice, sizeof complain_unlisted_advice,
-                 "; this command used a fresh key, so give a listed one with --key FILE");
+                 "; this command used a fresh key, so give a listed one with --key FILE%s", better);
     else
         snprintf(
             complain_unlisted_advice, sizeof complain_unlisted_advice,
@@ -88,7 +88,8 @@ void complain_as_client(const struct mk_peer *peer)
                  MK_HEX(peer));
     if (peer == NULL)
         snprintf(complain_enrolment_advice, sizeof complain_enrolment_advice,
-                 "; this command used a fresh key, so give an enrolled one with --key FILE");
+                 "; this command used a fresh key, so give an enrolled one with --key FILE%s",
+                 better);
     else
         snprintf(complain_enrolment_advice, sizeof complain_enrolment_advice, "; its peer id is %s",
                  MK_HEX(peer));

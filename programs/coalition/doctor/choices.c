@@ -2,12 +2,12 @@
  * owners have left that to an omission (internal/choices.h). */
 #include "doctor.h"
 #include "examined.h"
+#include "host/exposure.h"
 #include "host/node_journal.h"
 #include "operate/owners.h"
 #include "society/quorum.h"
 
 #include <internal/choices.h>
-#include <internal/kept.h>
 
 #define CHOICES_SEE "docs/reference/files.md#choices"
 
@@ -36,8 +36,9 @@ static void choices_check_access(struct doctor *d, struct doctor_round *r, const
                                  const char *where, const struct coa_chooser *c)
 {
     /* A config that was fetched from a member has neither a committee nor the choices. */
-    const bool is_judged = c->notes->committee.n > 0 &&
-                           !coa_choices_are_local(c, d->config != NULL ? d->node.listen.p : NULL);
+    const bool is_judged =
+        c->notes->committee.n > 0 &&
+        !coa_choices_are_local(c, d->config != NULL ? exposure_address(&d->node) : NULL);
     const char *next = mk_arena_printf(
         &d->arena, "`coalition rotate` changes `acl`, and `public` goes into %s; see " CHOICES_SEE,
         where);
@@ -114,22 +115,17 @@ void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct
     const char *where = own != NULL ? own->file : "its file";
     struct mk_buf kept = {0};
 
-    if (x->is_module || x->organism != NULL) {
-        const struct coa_chooser chooser = x->is_module
-                                               ? coa_chooser_of_module(&c->agent->file, x->kind)
-                                               : coa_chooser_of_organism(x->organism);
-
-        choices_check_access(d, r, name, where, &chooser);
-    }
-    choices_check_trust(d, r, name, where, h, x);
     if (own != NULL)
         mk_buf_put_str(&kept, node_journals_describe(&e->node, own, &d->arena));
-    else if (x->organism != NULL)
-        mk_buf_put_str(&kept, coa_kept_by_file(x->organism, &d->arena));
-    else if (x->is_module)
-        mk_buf_put_str(&kept, coa_kept_by_module(
-                                  coa_service_of(coa_services, mk_str_of(coa_module_name(x->kind))),
-                                  &c->agent->file.modules[x->kind], &d->arena));
+    if (x->is_module || x->organism != NULL) {
+        const struct coa_chooser chooser =
+            coa_chooser_of(x->organism, &c->agent->file, x->kind, coa_services);
+
+        choices_check_access(d, r, name, where, &chooser);
+        if (own == NULL)
+            coa_choices_put_kept(&kept, &chooser);
+    }
+    choices_check_trust(d, r, name, where, h, x);
     if (kept.n > 0)
         choices_say(r, DOCTOR_KEEPS, name, &kept);
 }

@@ -201,11 +201,9 @@ static struct coa_chooser compose_first_chooser(const struct coa_coalition_file 
 {
     unsigned kind = 0;
 
-    if (f->alone != NULL)
-        return coa_chooser_of_organism(f->alone);
-    while (coa_module_body(&f->config, kind) == NULL)
+    while (f->alone == NULL && coa_module_body(&f->config, kind) == NULL)
         kind++;
-    return coa_chooser_of_module(f, kind);
+    return coa_chooser_of(f->alone, f, kind, NULL);
 }
 
 void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written)

@@ -30,7 +30,7 @@ static void fork_parse(struct fork *f, int argc, char **argv)
         {"at", 0, "HOST[:PORT]", "The address at which others reach the fork (default: NODE's)",
          .text = &f->at},
         {"listen", 0, "HOST:PORT",
-         "Listen here (default: as NODE; with --at, on all addresses at that port)",
+         "Listen here (default: as NODE; with --at, there or at its port on all addresses)",
          .text = &f->listen},
         {"http", 0, "[HOST:]PORT",
          "Serve the web page and metrics here (default: as NODE; with --at, nowhere)",

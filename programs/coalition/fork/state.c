@@ -4,6 +4,7 @@
  * readers would take them for forgeries under another. So the new node founds its modules. */
 #include "chronicle/export.h"
 #include "fork/fork.h"
+#include "host/exposure.h"
 #include "host/node_journal.h"
 #include "node/host.h"
 #include "target.h"
@@ -171,6 +172,10 @@ int fork_write_state(struct fork *f)
     if (status == 0) /* its organisms are new, although they have data at the first start */
         status = fork_write(fork_path(f, HOST_STATE "/" NODE_JOURNAL_EARLIER_FILE),
                             &(struct mk_buf){0}, 0600);
+    /* Its organisms keep their ACLs, so its first start must check what the original's would. */
+    if (status == 0 &&
+        exposure_is_marked(program_io(), f->generations.config, &f->generations.node))
+        status = fork_write(fork_path(f, HOST_STATE "/" EXPOSURE_MARK), &(struct mk_buf){0}, 0600);
     if (status == 0 && founds)
         status = fork_write(host_found_mark(&f->arena, fork_path(f, HOST_STATE)),
                             &(struct mk_buf){0}, 0600);

@@ -288,6 +288,14 @@ static int node_open(struct node_process *r, struct mk_fault *fault)
         mk_fault_from(fault, rv, &why, "%s: %s", mk_files_beside(&r->arena, r->config, r->file.dir),
                       why.text);
     }
+    if (rv == MK_EEXISTS) {
+        struct mk_fault why = *fault;
+
+        mk_fault_from(fault, rv, &why,
+                      "%s; stop the program that uses it, or change that key in %s. Hosts on one "
+                      "machine each need an address or a port of their own",
+                      why.text, r->config);
+    }
     return rv == 0 ? node_set_reach(r, fault) : rv;
 }
 

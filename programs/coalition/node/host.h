@@ -78,17 +78,22 @@ const char *host_listen_address(struct mk_arena *arena, const char *address);
 
 /** Writes host_found_mark() for the node whose directory is dir. */
 int host_allow_founding(const char *dir);
+/** Is the node in dir stopped and allowed to found, and has it stored no committee? Its first start
+ * has then failed or is still to come, and nothing depends on its node file. */
+bool host_has_yet_to_found(const char *dir);
+/** Keeps the text of a node file that is replaced without --force, since it may have been edited.
+ */
+[[nodiscard]] int host_keep_old_config(const char *config, struct mk_bytes text);
 /** Records that the key in dir was just created; says whether that record still holds; and removes
  * it, which must happen before the node first runs. */
 int host_mark_new_key(const char *dir);
 bool host_key_is_new(const char *dir);
 int host_unmark_key(const char *dir);
 
-/** Is "HOST:PORT" a numeric address of this machine alone? */
-bool host_is_loopback(const char *address);
-/** HOST:PORT for the web page of the node in dir: that of its node file, or a free one on loopback.
- */
-const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen);
+struct host_plan;
+/** HOST:PORT for the web page of a node: that of its node file, or a free one on loopback. */
+const char *host_choose_http(struct mk_arena *arena, const struct host_plan *plan,
+                             const char *listen);
 
 /** Sets a key in a node file's text to a TOML value. These functions return an exit status. */
 int host_set_key(struct mk_buf *io, const char *key, const char *value);

@@ -2,6 +2,7 @@
  * file advertises. A host has one, since a handshake lists no more. The command also changes the
  * node's relays (host_relays.h). */
 #include "host.h"
+#include "host/exposure.h"
 #include "host_relays.h"
 #include "target.h"
 
@@ -222,7 +223,10 @@ static int address_change(struct mk_buf *io, const char *config, const struct ad
     const struct mk_bytes before = mk_arena_bytes(a, mk_buf_bytes(io));
     const struct address_list old = address_read(before, a);
     int status = w->removes ? address_check_listed(&old, w->url) : 0;
+    struct mk_fault why;
 
+    if (w->url != NULL && !w->removes)
+        status = complain_of(exposure_check(program_io(), config, &why), &why);
     if (status == 0 && (w->url != NULL || w->removes))
         status = address_put(io, w->removes ? NULL : w->url, a);
     if (status == 0 && w->adds.n + w->drops.n > 0)

@@ -4,6 +4,7 @@
 #include "project.h"
 #include "target.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -22,14 +23,14 @@ struct input {
 
 static int host_check_config(const struct input *in, struct mk_bytes text)
 {
-    struct mk_buf old = {0};
-    bool differs = read_file(in->config, &old, NULL) != MK_ENOTFOUND &&
-                   project_replaces_settings(mk_buf_bytes(&old), text);
+    MK_AUTO_BUF(old);
 
-    mk_buf_done(&old);
-    if (differs && !in->force)
-        return complain(STATUS_CHECK, "%s exists and differs; --force replaces it", in->config);
-    return 0;
+    if (in->force || read_file(in->config, &old, NULL) == MK_ENOTFOUND ||
+        !project_replaces_settings(mk_buf_bytes(&old), text))
+        return 0;
+    if (in->plan.founds)
+        return host_keep_old_config(in->config, mk_buf_bytes(&old));
+    return complain(STATUS_CHECK, "%s exists and differs; --force replaces it", in->config);
 }
 
 static void host_report(const struct input *in, json_t *names)
@@ -61,7 +62,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     in->plan.files = in->words.v;
     in->plan.n_files = in->words.n;
     in->plan.code_files = &code_files;
-    in->plan.founds = in->found && !path_exists(in->config);
+    in->plan.founds = path_exists(in->config) ? host_has_yet_to_found(in->plan.dir) : in->found;
     status = host_node_file(&in->plan, peer, &text, names);
     in->plan.code_files = NULL;
     in->consent.budgets = &in->plan.budgets;
@@ -109,7 +110,8 @@ static void host_parse(struct input *in, int argc, char **argv)
          .text = &p->role},
         {"source", 0, "NAME=SOURCE", "A feed's input, file:PATH or exec:COMMAND",
          .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
-        {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
+        {"listen", 0, "HOST:PORT",
+         "Listen here (default: at the contact's address, or at its port on all addresses)",
          .text = &p->listen},
         {"http", 0, "[HOST:]PORT",
          "Serve the web page and metrics here (default: as before, or " HTTP_PORT " on loopback)",

@@ -11,7 +11,6 @@
 
 #include <internal/choices.h>
 #include <internal/code_key.h>
-#include <internal/reach.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -255,7 +254,8 @@ static void file_add_coalition(struct draft *d, const char *path,
     file_find_host(d, &f->peers);
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         if (f->modules[kind].committee.n > 0)
-            file_add(d, path, coa_module_name(kind), NULL, coa_chooser_of_module(f, kind));
+            file_add(d, path, coa_module_name(kind), NULL,
+                     coa_chooser_of(NULL, f, kind, coa_services));
         else if (coa_module_body(&f->config, kind) != NULL)
             complain(STATUS_DONE,
                      "warning: %s ships %s without a `committee`, so no host runs it; add the "
@@ -405,15 +405,6 @@ static void file_put_tickets(const struct draft *d, struct mk_buf *text)
     free(entries);
 }
 
-/* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
-const char *host_listen_address(struct mk_arena *arena, const char *address)
-{
-    if (mk_address_is_url(mk_str_of(address)) || strcmp(address, MK_ADDRESS_RELAYED) == 0)
-        return "127.0.0.1:" HOST_PEER_PORT;
-    return mk_arena_printf(arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
-                           strrchr(address, ':'));
-}
-
 /* A service manager does not pass this command's environment on to the node. */
 static const char *file_engine(const struct draft *d)
 {
@@ -436,9 +427,8 @@ static void file_recall_address(struct draft *d)
 static int file_put(struct draft *d, struct mk_buf *text)
 {
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
-    const char *listen = d->plan->listen != NULL     ? d->plan->listen
-                         : host_is_loopback(address) ? address
-                                                     : host_listen_address(&d->arena, address);
+    const char *listen =
+        d->plan->listen != NULL ? d->plan->listen : host_listen_address(&d->arena, address);
 
     mk_buf_put_str(text, d->plan->self_contained ? "# Written by `coalition host`."
                                                  : "# Written by `coalition host configure`.");
@@ -449,7 +439,7 @@ static int file_put(struct draft *d, struct mk_buf *text)
     file_put_key(text, "\nadvertise  = ", d->address);
     file_put_key(text, "\nhttp       = ",
                  d->plan->http != NULL ? d->plan->http
-                                       : host_choose_http(&d->arena, d->plan->dir, listen));
+                                       : host_choose_http(&d->arena, d->plan, listen));
     file_put_key(text, "\nwasmtime   = ", file_engine(d));
     file_put_tickets(d, text);
     file_put_peers(d, text);

@@ -6,7 +6,11 @@
  * which no copy or archive preserves: a restored directory has no valid mark, even if it was saved
  * before the first start. */
 #include "host.h"
+#include "supervisor/supervisor.h"
 
+#include <internal/cleanup.h>
+#include <mosaik/loop.h>
+#include <mosaik/stored.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -26,6 +30,37 @@ int host_allow_founding(const char *dir)
         status = save_file(host_found_mark(&arena, state), MK_BYTES("", 0), 0600);
     mk_arena_done(&arena);
     return status;
+}
+
+bool host_has_yet_to_found(const char *dir)
+{
+    MK_AUTO_ARENA(arena);
+    const char *state = host_path(&arena, dir, HOST_STATE);
+    struct mk_stored_logs logs;
+    struct mk_env *loop;
+    bool is_blank;
+
+    if (!path_exists(host_found_mark(&arena, state)) || supervisor_data_in_use(state))
+        return false;
+    if (!path_exists(host_path(&arena, state, "log")))
+        return true;
+    if (mk_loop_open(&loop, state, NULL) != 0)
+        return false;
+    is_blank = mk_stored_logs_check(loop, &logs, &arena, NULL) == 0 && logs.n == 0;
+    mk_loop_free(loop);
+    return is_blank;
+}
+
+int host_keep_old_config(const char *config, struct mk_bytes text)
+{
+    MK_AUTO_ARENA(arena);
+    const char *path = mk_arena_printf(&arena, "%s.old", config);
+
+    MK_TRY(save_file(path, text, 0600));
+    return complain(STATUS_DONE,
+                    "warning: nothing was founded yet, so the node is set up anew; its earlier "
+                    "settings are in %s",
+                    path);
 }
 
 /** Empty if the key is missing. */

@@ -1,6 +1,8 @@
 /* host_ports.c - chooses where a new node listens, so that several can share a machine (host.h). */
 #include "host.h"
 
+#include <internal/reach.h>
+#include <mosaik/http_guard.h>
 #include <mosaik/text.h>
 
 #include <arpa/inet.h>
@@ -21,15 +23,40 @@ static bool ports_loopback(struct in_addr *ret, const char *address, struct mk_a
     return mk_str_starts(mk_str_of(host), "127.") && inet_pton(AF_INET, host, ret) == 1;
 }
 
-bool host_is_loopback(const char *address)
+/** Is it "IP:PORT", with an address that this machine has? */
+static bool ports_is_own(const char *address, struct mk_arena *arena)
 {
-    struct mk_arena arena = {0};
-    struct in_addr ip;
-    const bool is =
-        ports_loopback(&ip, address, &arena) || mk_str_starts(mk_str_of(address), "[::1]:");
+    const int is_v6 = address[0] == '[';
+    const char *host = mk_arena_printf(
+        arena, "%.*s", (int)strcspn(address + is_v6, is_v6 ? "]" : ":"), address + is_v6);
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    bool is_own;
+    int fd;
 
-    mk_arena_done(&arena);
-    return is;
+    if ((is_v6 ? inet_pton(AF_INET6, host, &v6.sin6_addr)
+               : inet_pton(AF_INET, host, &v4.sin_addr)) != 1)
+        return false;
+    fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM, 0);
+    if (fd < 0)
+        return false;
+    is_own = (is_v6 ? bind(fd, (const struct sockaddr *)&v6, sizeof v6)
+                    : bind(fd, (const struct sockaddr *)&v4, sizeof v4)) == 0;
+    close(fd);
+    return is_own;
+}
+
+/* The address that others dial may be a name, or that of a NAT, and then it cannot be bound. */
+const char *host_listen_address(struct mk_arena *arena, const char *address)
+{
+    if (mk_address_is_url(mk_str_of(address)) || strcmp(address, MK_ADDRESS_RELAYED) == 0)
+        return "127.0.0.1:" HOST_PEER_PORT;
+    if (mk_str_starts(mk_str_of(address), "localhost:"))
+        return mk_arena_printf(arena, "127.0.0.1%s", strrchr(address, ':'));
+    if (mk_http_is_loopback(mk_str_of(address)) || ports_is_own(address, arena))
+        return address;
+    return mk_arena_printf(arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
+                           strrchr(address, ':'));
 }
 
 static bool ports_is_taken(struct in_addr ip, unsigned port)
@@ -80,10 +107,12 @@ const char *host_stated_http(struct mk_arena *arena, const char *dir)
     return http;
 }
 
-/* A node that runs occupies its own port, which would otherwise look taken. */
-const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen)
+/* A node that runs occupies its own port, which would otherwise look taken. One that has yet to
+ * found may have failed because of that port. */
+const char *host_choose_http(struct mk_arena *arena, const struct host_plan *plan,
+                             const char *listen)
 {
-    const char *http = host_stated_http(arena, dir);
+    const char *http = plan->founds ? NULL : host_stated_http(arena, plan->dir);
 
     return http != NULL ? http : ports_free_http(arena, listen);
 }

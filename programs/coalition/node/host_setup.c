@@ -23,6 +23,7 @@ struct setup {
     const char *config;
     struct mk_buf old; /* the node file as it was */
     bool configured;   /* there was one */
+    bool is_retry;     /* and the node has founded nothing with it */
 };
 
 /* A node would run without such a member, and its other hosts would wait forever. */
@@ -59,7 +60,7 @@ static int setup_draft(const struct setup *s, struct mk_buf *out, struct mk_buf 
     plan.files = &file;
     plan.n_files = 1;
     plan.self_contained = true;
-    plan.founds = setup_founds(s) && !s->configured;
+    plan.founds = s->is_retry || (setup_founds(s) && !s->configured);
     plan.code_files = code_files;
     status = host_node_file(&plan, peer, out, names);
     json_decref(names);
@@ -81,7 +82,9 @@ static int setup_write(const struct setup *s)
         status = setup_draft(s, &text, &code_files, &peer);
     if (status == 0 && s->configured && !in->force &&
         project_replaces_settings(mk_buf_bytes(&s->old), mk_buf_bytes(&text)))
-        status = complain(STATUS_CHECK, "%s exists and differs; --force replaces it", s->config);
+        status = s->is_retry ? host_keep_old_config(s->config, mk_buf_bytes(&s->old))
+                             : complain(STATUS_CHECK, "%s exists and differs; --force replaces it",
+                                        s->config);
     consent.config = s->config;
     consent.key = host_path(s->arena, dir, HOST_KEY);
     consent.budgets = &in->plan.budgets;
@@ -145,17 +148,20 @@ static int setup_apply(struct setup *s)
     const bool has_options = p->listen != NULL || p->http != NULL || p->role != NULL ||
                              p->n_sources > 0 || p->budgets.n > 0 || p->origins.n > 0 ||
                              in->found || in->force;
+    bool has_other_files;
 
     s->configured = read_file(s->config, &s->old, NULL) != MK_ENOTFOUND;
+    s->is_retry = s->configured && host_has_yet_to_found(p->dir);
     if (s->configured && !in->force && *coa_added_services() != NULL)
         setup_find_earlier_copies(s);
-    if (s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL && !in->force)
+    has_other_files = s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL;
+    if (has_other_files && !in->force && !s->is_retry)
         return complain(STATUS_CHECK,
                         "%s was set up from other files than %s. Start it as it is with `coalition "
                         "host start %s`, and change a running coalition with `coalition rotate`. "
                         "If the earlier files were a mistake, add --force",
                         in->shown, in->file, in->shown);
-    return s->configured && !has_options ? 0 : setup_write(s);
+    return s->configured && !has_options && !has_other_files ? 0 : setup_write(s);
 }
 
 int host_set_up(json_t **ret_digests, const struct host_setup *in, struct mk_arena *arena)

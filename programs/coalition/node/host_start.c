@@ -221,10 +221,13 @@ static int start_report_failure(const struct start *s, bool is_new)
         return complain(STATUS_TIMEOUT, "the node %s, and keeps trying; run `coalition doctor %s`",
                         failed ? "has failed" : "is not listening yet", s->host.shown);
     start_stop(s);
-    return complain(STATUS_CHECK,
-                    "the node did not start, and will not be restarted; fix what its log says, and "
-                    "run `coalition host start %s`",
-                    s->host.shown);
+    return complain(
+        STATUS_CHECK,
+        "the node did not start, and will not be restarted; fix what its log says, and "
+        "%s",
+        s->setup.file != NULL
+            ? "repeat this command"
+            : mk_arena_printf(s->host.arena, "run `coalition host start %s`", s->host.shown));
 }
 
 static void start_mention_program(struct start *s)

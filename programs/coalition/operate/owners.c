@@ -49,7 +49,8 @@ void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next
     coa_prompt_warn(now, next, owners_print_warning, NULL);
 }
 
-const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component)
+/** A linked member whose release cannot raise the quorum, or NULL; lent. */
+static const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component)
 {
     for (size_t i = 0; i < component->n_links; i++) {
         if (component->links[i].is_linked && component->links[i].protocol < MK_PROTOCOL_RAISE)

@@ -13,8 +13,6 @@ struct mk_tolerance owners_tolerance(const struct mk_component_status *component
 struct mk_tolerance owners_shown_tolerance(const json_t *shown);
 /** Warns of each thing that `next` tolerates less than `now`. */
 void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next);
-/** A linked member whose release cannot raise the quorum, or NULL; lent. */
-const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component);
 /** A line on how many members it takes to forge and to fork; none if the status does not say. */
 void owners_print_trust(const char *indent, const json_t *shown);
 /** The lines that the files need, if the members have a trust that this reference lacks. Lent from

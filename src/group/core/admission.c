@@ -99,7 +99,11 @@ static enum mk_admission_answer admission_ask_list(struct mk_admitter *x, uint64
 
     (void)io_until_ms;
     (void)stable_id;
-    if (mk_state_omits_writer(g->st, &b->peer))
+    if (mk_state_omits_writer(g->st, &b->peer) && mk_acl_gates_readers(&g->acl) &&
+        !mk_state_admits_by_map(g->st) && !mk_roster_has(mk_rosters_newest(g), &b->peer))
+        mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_WRITER,
+                     "the peer may neither read nor write, since it is not among the writers");
+    else if (mk_state_omits_writer(g->st, &b->peer))
         mk_state_omitted_fault(g->st, reterr);
     else if (mk_state_may_only_join(g->st, &b->peer))
         mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_ENROLLED,
