@@ -110,7 +110,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
         workspace_command_EndHolds,      workspace_command_Forget,
         workspace_command_ChangeMembers, workspace_command_ImportEntries,
         workspace_command_NotesErased,   workspace_command_EraseArtifact,
-        workspace_command_Revoke};
+        workspace_command_Revoke,        workspace_command_StoreArchive};
     struct workspace_command c;
     struct mk_fault fault;
 
@@ -167,6 +167,12 @@ static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_
     case workspace_command_NotesErased:
         return machine_answer(a, WORKSPACE_ERASURES,
                               workspace_announce_notes(w, a, c->u.notes_erased, command));
+    case workspace_command_OfferArchive:
+        return machine_answer(a, WORKSPACE_HOST_ARCHIVES,
+                              workspace_offer_archive(w, a, &c->u.offer_archive, command));
+    case workspace_command_StoreArchive:
+        return machine_answer(a, WORKSPACE_HOST_ARCHIVES,
+                              workspace_store_archive(w, a, &c->u.store_archive, command));
     case workspace_command_Put:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_put(a, &c->u.put));
     case workspace_command_Finish:
@@ -294,6 +300,8 @@ static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
         coa_table_save(&workspace_machine_of(m)->readers, out);
     if (m->revision >= WORKSPACE_FILES_SINCE)
         machine_save_storage(workspace_machine_of(m), out);
+    if (m->revision >= WORKSPACE_HOST_ARCHIVES_SINCE)
+        coa_table_save(&workspace_machine_of(m)->archivers, out);
     society_machine_snapshot(m, out);
 }
 
@@ -311,6 +319,9 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     machine_clear_storage(workspace_machine_of(m));
     if (m->revision >= WORKSPACE_FILES_SINCE)
         machine_load_storage(workspace_machine_of(m), &in);
+    coa_table_clear(&workspace_machine_of(m)->archivers);
+    if (m->revision >= WORKSPACE_HOST_ARCHIVES_SINCE)
+        coa_table_load(&workspace_machine_of(m)->archivers, &in);
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of workspace is damaged");
     return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
@@ -321,6 +332,7 @@ static void machine_free(struct mk_machine *m)
     coa_table_clear(&workspace_machine_of(m)->endorsements);
     coa_table_clear(&workspace_machine_of(m)->readers);
     machine_clear_storage(workspace_machine_of(m));
+    coa_table_clear(&workspace_machine_of(m)->archivers);
     society_machine_free(m);
 }
 
@@ -338,7 +350,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = WORKSPACE_REVOKES_SINCE,
+                                              .revision = WORKSPACE_HOST_ARCHIVES_SINCE,
                                               .baseline = WORKSPACE_LIMITS_HOSTS_SINCE,
                                               .revised = machine_revised,
                                               .caps = machine_caps,
@@ -363,6 +375,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     w->removals =
         (struct coa_table){&workspace_removal_type, COA_KEY_SIZE(workspace_removal, artifact)};
     w->spares = (struct coa_table){&workspace_copy_type, sizeof(struct workspace_copy)};
+    w->archivers = (struct coa_table){&workspace_author_type, sizeof(struct mk_peer)};
     *ret = &w->base.machine;
     return 0;
 }

@@ -99,6 +99,10 @@ static bool pending_name_file(struct mk_named_file *ret, unsigned surface, struc
         const struct workspace_pending *p = v;
 
         *ret = (struct mk_named_file){{copy->artifact, p->bytes}, false, copy->owner};
+    } else if (named && surface == WORKSPACE_HOST_ARCHIVES) {
+        const struct workspace_archive *x = v;
+
+        *ret = (struct mk_named_file){{x->file, x->bytes}, x->stored};
     } else if (named) {
         const struct workspace_segment *segment = v;
 
@@ -114,5 +118,6 @@ static void pending_set_store(struct mk_machine *m, struct mk_filestore *s)
 }
 
 const struct mk_file_hooks workspace_file_hooks = {1U << WORKSPACE_FILES | 1U << WORKSPACE_PENDING |
-                                                       1U << WORKSPACE_MAIL_ARCHIVE,
+                                                       1U << WORKSPACE_MAIL_ARCHIVE |
+                                                       1U << WORKSPACE_HOST_ARCHIVES,
                                                    pending_name_file, pending_set_store};

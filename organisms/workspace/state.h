@@ -95,6 +95,8 @@ struct workspace_machine {
     struct coa_table unfinished, expiring; /* deadlines of copies, the earliest first */
     struct coa_table spares;               /* the copies of a file that `files` does not name */
 
+    struct coa_table archivers; /* revision 7: what each host has added to `host_archives` */
+
     struct mk_filestore *store; /* for queries; not part of the state, and may be NULL */
 };
 
@@ -181,6 +183,11 @@ int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
 /** A quorum has the rewritten file. */
 void workspace_segment_replace(struct mk_apply *a, struct workspace_rewrite job,
                                const struct mk_id *file, uint32_t bytes);
+
+int workspace_offer_archive(struct workspace_machine *w, struct mk_apply *a,
+                            const struct workspace_archive_key *key, struct mk_bytes command);
+int workspace_store_archive(struct workspace_machine *w, struct mk_apply *a,
+                            const struct workspace_archive_stored *c, struct mk_bytes command);
 
 /** Where a copy's bytes are, or are expected. */
 enum workspace_medium { WORKSPACE_IN_CHUNKS, WORKSPACE_IN_UPLOAD, WORKSPACE_IN_FILE };

@@ -53,6 +53,10 @@ MK_STRUCT_DEFINE(workspace_report, "WorkspaceReport", WORKSPACE_REPORT_TABLE)
 MK_SEQ_DEFINE(workspace_reports, workspace_report, WORKSPACE_REPORTS_MAX, 0)
 MK_STRUCT_DEFINE(workspace_have, "WorkspaceHave", WORKSPACE_HAVE_TABLE)
 MK_STRUCT_DEFINE(workspace_adopt, "WorkspaceAdopt", WORKSPACE_ADOPT_TABLE)
+MK_STRUCT_DEFINE(workspace_archive_key, "WorkspaceArchiveKey", WORKSPACE_ARCHIVE_KEY_TABLE)
+MK_SEQ_DEFINE(workspace_archive_hosts, mk_peer, MK_ROSTER_MAX + 1, MK_SEQ_NONEMPTY)
+MK_STRUCT_DEFINE(workspace_archive, "WorkspaceArchive", WORKSPACE_ARCHIVE_TABLE)
+MK_STRUCT_DEFINE(workspace_archive_stored, "WorkspaceArchiveStored", WORKSPACE_ARCHIVE_STORED_TABLE)
 MK_ENUM_DEFINE(workspace_command, "WorkspaceCommand", WORKSPACE_COMMAND_TABLE)
 MK_ENUM_DEFINE(workspace_query, "WorkspaceQuery", WORKSPACE_QUERY_TABLE)
 
@@ -81,6 +85,9 @@ const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
                                     .since = WORKSPACE_REPOSITORIES_SINCE},
     [WORKSPACE_ERASURES] = {MK_SURFACE_STREAM, "erasures", NULL, &workspace_erasure_type,
                             .since = WORKSPACE_FILES_SINCE},
+    [WORKSPACE_HOST_ARCHIVES] = {MK_SURFACE_MAP, "host_archives", &workspace_archive_key_type,
+                                 &workspace_archive_type, .retain_bytes = RETAIN_BYTES,
+                                 .since = WORKSPACE_HOST_ARCHIVES_SINCE},
 };
 
 uint32_t workspace_chunks(uint32_t bytes)

@@ -190,6 +190,28 @@ MK_STRUCT_DECLARE(workspace_artifact_erased, WORKSPACE_ARTIFACT_ERASED_TABLE)
       .since = WORKSPACE_ERASES_ARTIFACTS_SINCE)
 MK_ENUM_DECLARE(workspace_erasure, WORKSPACE_ERASURE_TABLE)
 
+#define WORKSPACE_HOST_ARCHIVES_SINCE 7u
+#define WORKSPACE_ARCHIVE_QUOTA (UINT64_C(4) << 30) /* bytes that one host adds alone */
+#define WORKSPACE_ARCHIVE_FORMER_MAX 64u
+/** A file of a host's archive, as it was offered. */
+#define WORKSPACE_ARCHIVE_KEY_TABLE(F, S)                                                   \
+    F(S, workspace_name, name) /* "notes/" or "traces/", and its name without the suffix */ \
+    F(S, mk_id, file)                                                                       \
+    F(S, mk_u32, bytes)
+MK_STRUCT_DECLARE(workspace_archive_key, WORKSPACE_ARCHIVE_KEY_TABLE)
+MK_SEQ_DECLARE(workspace_archive_hosts, mk_peer)
+#define WORKSPACE_ARCHIVE_TABLE(F, S)                                            \
+    F(S, mk_id, file)                                                            \
+    F(S, mk_u32, bytes)                                                          \
+    F(S, mk_bool, stored)                /* a quorum has the file */             \
+    F(S, workspace_archive_hosts, hosts) /* that have offered it; never empty */ \
+    F(S, mk_ids, former)                 /* the files that it has replaced, newest first */
+MK_STRUCT_DECLARE(workspace_archive, WORKSPACE_ARCHIVE_TABLE)
+bool workspace_archive_name_is_valid(struct mk_str name);
+/** Has a quorum replaced that content? */
+bool workspace_archive_was(const struct workspace_archive_key *key,
+                           const struct workspace_archive *x, const struct mk_id *file);
+
 enum {
     WORKSPACE_HOLDS,
     WORKSPACE_LAPSES,
@@ -203,6 +225,7 @@ enum {
     WORKSPACE_MAIL_ARCHIVE,
     WORKSPACE_REPOSITORY_HOLDS,
     WORKSPACE_ERASURES,
+    WORKSPACE_HOST_ARCHIVES,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -281,6 +304,15 @@ MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
     F(S, workspace_erases, removed) /* the messages that it lacks and `old` has */
 MK_STRUCT_DECLARE(workspace_rewritten, WORKSPACE_REWRITTEN_TABLE)
 
+/** A member has `file` durably, and wants the entry that names `old` to name it. They are the same
+ * while the entry is not stored. */
+#define WORKSPACE_ARCHIVE_STORED_TABLE(F, S) \
+    F(S, workspace_archive_key, key)         \
+    F(S, mk_id, old)                         \
+    F(S, mk_id, file)                        \
+    F(S, mk_u32, bytes)
+MK_STRUCT_DECLARE(workspace_archive_stored, WORKSPACE_ARCHIVE_STORED_TABLE)
+
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
 #define WORKSPACE_COMMAND_TABLE(F, S)                                                           \
@@ -310,7 +342,11 @@ MK_STRUCT_DECLARE(workspace_rewritten, WORKSPACE_REWRITTEN_TABLE)
     F(S, NotesErased, 21, workspace_notes_erased, notes_erased, .since = WORKSPACE_FILES_SINCE) \
     F(S, EraseArtifact, 22, workspace_which, erase_artifact,                                    \
       .since = WORKSPACE_ERASES_ARTIFACTS_SINCE)                                                \
-    F(S, Revoke, 23, workspace_release_each, revoke, .since = WORKSPACE_REVOKES_SINCE)
+    F(S, Revoke, 23, workspace_release_each, revoke, .since = WORKSPACE_REVOKES_SINCE)          \
+    F(S, OfferArchive, 24, workspace_archive_key, offer_archive,                                \
+      .since = WORKSPACE_HOST_ARCHIVES_SINCE)                                                   \
+    F(S, StoreArchive, 25, workspace_archive_stored, store_archive,                             \
+      .since = WORKSPACE_HOST_ARCHIVES_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

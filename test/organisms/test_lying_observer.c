@@ -100,9 +100,9 @@ static void make_keys(struct mk_key *ret, size_t n, uint8_t seed)
 static const struct {
     const char *machine; /* the end of its name */
     uint16_t revision;
-} later_revisions[] = {
-    {"signer", 3}, {"zipnet", 2}, {"atlas", 4},     {"board", 7},
-    {"board", 8},  {"market", 2}, {"workspace", 6}, {"+span", SPAN_REVISION_DESCENT}};
+} later_revisions[] = {{"signer", 3},    {"zipnet", 2},    {"atlas", 4},
+                       {"board", 7},     {"board", 8},     {"market", 2},
+                       {"workspace", 6}, {"workspace", 7}, {"+span", SPAN_REVISION_DESCENT}};
 
 static void state_if_later(const struct mk_machine *m)
 {

@@ -131,7 +131,7 @@ static bool brief_is_bookkeeping(const json_t *surface)
 
     return web_has(surface, "for") && name != NULL &&
            (strcmp(name, ":member_details") == 0 || strcmp(name, ":pending") == 0 ||
-            strcmp(name, ":erasures") == 0);
+            strcmp(name, ":host_archives") == 0 || strcmp(name, ":erasures") == 0);
 }
 
 /* Those, and a surface that another tool shows better, stay only to say why they cannot be used. */

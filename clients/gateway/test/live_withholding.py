@@ -198,7 +198,7 @@ def brief(team):
     def surfaces(door):
         return {item['surface'] for item in door.tool('overview')['items']}
     ann, full = start(team)
-    internal = {'workspace:member_details', 'workspace:pending', 'workspace:erasures'}
+    internal = {'workspace:member_details', 'workspace:pending', 'workspace:erasures', 'workspace:host_archives'}
     with Door(None, '--home', str(team.folder / 'bob'), '--brief') as bob, ThreadPoolExecutor(1) as pool:
         assert internal < surfaces(full) and internal.isdisjoint(surfaces(bob))
         waiting = pool.submit(bob.fails, 'not_found', 'take_task', wait_s=50)

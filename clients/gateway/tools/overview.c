@@ -87,6 +87,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&workspace_surfaces[WORKSPACE_FILES], "attached files by hash", "fetch"},
         {&workspace_surfaces[WORKSPACE_PENDING], "files being stored", NULL},
         {&workspace_surfaces[WORKSPACE_MAIL_ARCHIVE], "old messages", "wait"},
+        {&workspace_surfaces[WORKSPACE_HOST_ARCHIVES], "files of old notes and traces", NULL},
         {&workspace_surfaces[WORKSPACE_MEMBERS], "members, hosts and who is invited", NULL},
         {&workspace_surfaces[WORKSPACE_MEMBER_DETAILS], "members' owners and roles", NULL},
         {&door_names_spec, "the members' keys", NULL}};

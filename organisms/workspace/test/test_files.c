@@ -683,6 +683,66 @@ static void test_an_admin_erases_few_attachments_of_others_a_day(void **state)
     assert_int_equal(erase_artifact(BOB), 0);
 }
 
+/* --- the hosts' archives ---------------------------------------------------------------------- */
+
+static int offer(const struct mk_key *host, struct workspace_archive_key key)
+{
+    return send_as(
+        host, (struct workspace_command){workspace_command_OfferArchive, .u.offer_archive = key});
+}
+
+static int vote(const struct mk_key *host, struct workspace_archive_stored x)
+{
+    return send_as(
+        host, (struct workspace_command){workspace_command_StoreArchive, .u.store_archive = x});
+}
+
+static const struct workspace_archive *archived(struct workspace_archive_key key)
+{
+    return get(WORKSPACE_HOST_ARCHIVES, &key);
+}
+
+static void test_only_a_quorum_stores_or_changes_a_hosts_archive(void **state)
+{
+    const struct workspace_archive_key key = {MK_STR("notes/1-a"), {{1}}, 5};
+    const struct workspace_archive_stored first = {key, key.file, key.file, 5};
+    const struct workspace_archive_stored edit = {key, key.file, {{2}}, 3};
+    const struct workspace_archive_stored back = {key, edit.file, key.file, 5};
+
+    (void)state;
+    open_society(ORGANISM);
+    twins_distrust(t);
+    assert_int_equal(offer(ALICE, key), MK_EREFUSED);
+    assert_int_equal(offer(HOST(0), (struct workspace_archive_key){MK_STR("notes/../x")}),
+                     MK_EREFUSED);
+    assert_int_equal(offer(HOST(0), (struct workspace_archive_key){MK_STR("tasks/1")}),
+                     MK_EREFUSED);
+    assert_int_equal(offer(HOST(0), key) | vote(HOST(0), first) | vote(HOST(0), first), 0);
+    assert_int_equal(vote(ALICE, first), MK_EREFUSED);
+    assert_false(archived(key)->stored);
+    assert_int_equal(vote(HOST(1), first) | vote(HOST(0), edit), 0);
+    assert_true(archived(key)->stored && archived(key)->bytes == 5);
+    assert_int_equal(vote(HOST(2), edit), 0);
+    assert_int_equal(archived(key)->bytes, 3);
+    assert_int_equal(offer(HOST(1), key) | vote(HOST(0), back) | vote(HOST(1), back), 0);
+    assert_true(mk_id_eq(&archived(key)->file, &edit.file));
+    assert_true(archived(key)->hosts.n == 2 && mk_peer_eq(archived(key)->hosts.v, &HOST(0)->peer));
+}
+
+static void test_one_host_offers_a_bounded_archive(void **state)
+{
+    struct workspace_archive_key key = {MK_STR("traces/1"), .bytes = 64U << 20};
+
+    (void)state;
+    open_society(ORGANISM);
+    twins_distrust(t);
+    while (key.file.b[0]++ <= WORKSPACE_ARCHIVE_QUOTA / key.bytes)
+        assert_int_equal(offer(HOST(0), key), 0);
+    assert_int_equal(count(WORKSPACE_HOST_ARCHIVES), WORKSPACE_ARCHIVE_QUOTA / key.bytes);
+    assert_int_equal(offer(HOST(1), key), 0);
+    assert_non_null(archived(key));
+}
+
 #define CASE(test) cmocka_unit_test_teardown(test, close_twins)
 
 int main(void)
@@ -706,6 +766,8 @@ int main(void)
         CASE(test_only_an_admin_erases_the_copies_of_others),
         CASE(test_declaring_a_hash_gives_no_right_to_the_saved_copies),
         CASE(test_an_admin_erases_few_attachments_of_others_a_day),
+        CASE(test_only_a_quorum_stores_or_changes_a_hosts_archive),
+        CASE(test_one_host_offers_a_bounded_archive),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
