@@ -1,8 +1,8 @@
 /* init_checkout.c - the steps of `society init` that do what `agent setup` does.
  *
  * The clients' settings are those of the project, so other projects do not get this backlog. They
- * hold paths of this machine, so git ignores the files that this creates, and a hook writes them in
- * each new worktree. A file that the user had is not ignored, or git would overwrite it. */
+ * hold paths of this machine, so they stay out of commits (ignore.c), and a hook writes them in
+ * each new worktree. */
 #include "setup/init.h"
 
 #include "gateway/data/folder.h"
@@ -17,8 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define INIT_CHECKOUT_CREATED "# Created by `coalition society init`:\n"
 
 /* The first is the default, since other programs read its .mcp.json too. */
 static const struct {
@@ -148,48 +146,6 @@ static bool init_checkout_may_write(struct setup_plan *p, const char *client)
     return true;
 }
 
-/* Does another worktree have a file of that name that git does not track? All share the rules. */
-static bool init_checkout_is_elsewhere(struct setup_init *x, struct setup_plan *p, const char *name)
-{
-    struct mk_arena *a = &p->tool->arena;
-    json_t *roots = door_hook_worktrees(x->checkout.common, a);
-    bool found = false;
-
-    for (size_t i = 0; !found && i < json_array_size(roots); i++) {
-        const char *root = setup_resolve(a, web_str(json_array_get(roots, i)).p);
-
-        found = strcmp(root, p->root) != 0 &&
-                door_path_exists(mk_files_join(a, root, mk_str_of(name))) &&
-                door_hook_git(root, (const char *[]){"ls-files", "--error-unmatch", name, NULL},
-                              a) == NULL;
-    }
-    json_decref(roots);
-    return found;
-}
-
-/* An undo ends the rule even if the file stays, since it then has only the user's settings. The
- * comment tells the rule from the user's own. */
-static void init_checkout_plan_ignoring(struct setup_init *x, struct setup_plan *p,
-                                        const struct setup_file *f)
-{
-    struct mk_arena *a = &p->tool->arena;
-    struct mk_str name = mk_str_of(f->path);
-    struct setup_file *exclude;
-    const char *rule;
-
-    if (p->root == NULL || !mk_str_skip(&name, mk_arena_printf(a, "%s/", p->root)))
-        return;
-    if (!x->undo && (f->summary.n == 0 || f->exists || init_checkout_is_elsewhere(x, p, name.p)))
-        return;
-    rule = mk_arena_printf(a, INIT_CHECKOUT_CREATED "/%s\n", name.p);
-    exclude = setup_open(p, mk_files_join(a, x->checkout.common, MK_STR("info/exclude")), NULL);
-    exclude->mode = 0644;
-    if (x->undo)
-        setup_remove_line(exclude, rule);
-    else if (strstr(mk_buf_text(&exclude->after), rule) == NULL)
-        setup_insert_line(exclude, 0, rule);
-}
-
 static int init_checkout_client(struct setup_init *x, const char *client)
 {
     const char *no_brief = setup_init_option(x, "--no-brief");
@@ -206,7 +162,7 @@ static int init_checkout_client(struct setup_init *x, const char *client)
         mk_buf_clear(&f->summary);
     for (const struct setup_file *f = p.files; p.status == 0 && f != NULL; f = f->next) {
         if (f->format != NULL)
-            init_checkout_plan_ignoring(x, &p, f);
+            setup_plan_ignoring(&p, f);
     }
     if (!writes && !x->undo)
         p.client = NULL;

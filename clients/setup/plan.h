@@ -83,6 +83,8 @@ void setup_plan_git(struct setup_plan *p);
 void setup_plan_hooks(struct setup_plan *p, const struct door_hooks *h);
 /** Plans the hook that sets up the clients in each new worktree (hooks.c). */
 void setup_plan_new_worktrees(struct setup_plan *p);
+/** Plans whether git ignores that file of the plan, and the hook that ends this (ignore.c). */
+void setup_plan_ignoring(struct setup_plan *p, const struct setup_file *f);
 /** Plans offline work and brief answers, after the client's other settings (options.c). For git,
  * e is NULL, and nothing is proposed. */
 void setup_plan_options(struct setup_plan *p, const struct setup_entry *e);

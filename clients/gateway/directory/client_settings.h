@@ -1,8 +1,8 @@
 /* client_settings.h - the coding agents' settings that were set up for an agent.
  *
  * The agent directory lists them, so that `doctor` can tell when one has lost its entry. It also
- * has copies of those in a worktree: git replaces a file that it ignores without asking, and the
- * user may have added settings to one that the setup created. */
+ * has copies of those in a worktree: `git clean -x` and the removal of a worktree delete a file
+ * that git ignores, and the user may have added settings to one that the setup created. */
 #ifndef DOOR_DIRECTORY_CLIENT_SETTINGS_H
 #define DOOR_DIRECTORY_CLIENT_SETTINGS_H
 

@@ -9,6 +9,10 @@
 #define DOOR_HOOK_CHECKS "coalition-pre-commit"
 #define DOOR_HOOK_RESTORE "coalition-restore-hook"
 #define DOOR_HOOK_WORKTREE "coalition-new-worktree"
+/** In info/exclude, the line before each rule for a client's settings; and the hook that ends them.
+ */
+#define DOOR_HOOK_IGNORED "# Created by `coalition society init`:"
+#define DOOR_HOOK_REFS "reference-transaction"
 /** In the agent directory: the git directories that were set up, one on each line. */
 #define DOOR_HOOK_REPOSITORIES "commit-checks.txt"
 /* Only the hooks that these two managers generate have these words. */

@@ -293,6 +293,59 @@ def shared_files(bed):
     assert user.git('status', '--porcelain') == user.git('status', '--porcelain', cwd=later) == ''
 
 
+def additions(bed):
+    """git refuses to overwrite a created file, however the commit arrives, and until then ignores it"""
+    user = User(bed)
+    colleague = user.root / 'colleague'
+    user.git('clone', '-q', user.project, colleague)
+    user.git('remote', 'add', 'origin', colleague)
+    user.init('claude', 'codex', 'gemini', 'opencode', 'vscode')
+    other = user.worktree('other')
+
+    def commit(name, cwd):
+        user.write(f'{cwd.name}/{name}', '{}\n')
+        user.git('add', '-f', name, cwd=cwd)
+        user.git('-c', 'user.name=Bob', '-c', 'user.email=bob@example.org', 'commit', '-qm', name, cwd=cwd)
+
+    def refused(name, *words):
+        mine = user.project / name
+        mine.write_text(text := mine.read_text() + '\n')
+        assert name in user.git(*words, status=1) and mine.read_text() == text
+
+    commit('README', colleague)
+    user.git('fetch', '-q')
+    assert user.git('status', '--porcelain') == ''
+    commit('.mcp.json', colleague)
+    user.git('branch', 'first', cwd=colleague)
+    assert 'no longer ignores' in user.git('fetch', '-q')
+    assert user.git('status', '--porcelain') == '?? .mcp.json\n'
+    refused('.mcp.json', 'checkout', 'origin/first')
+    (user.project / '.mcp.json').unlink()
+    commit('opencode.json', colleague)
+    refused('opencode.json', 'pull', '--ff-only', colleague, 'HEAD')
+    commit('.gemini/settings.json', other)
+    refused('.gemini/settings.json', 'merge', user.git('rev-parse', 'HEAD', cwd=other).strip())
+    commit('.vscode/settings.json', colleague)
+    user.git('fetch', '-q')
+    assert '.vscode' not in user.git('status', '--porcelain')
+    user.git('rm', '-qr', '.vscode', cwd=colleague)
+    commit('.vscode', colleague)
+    user.git('fetch', '-q')
+    assert '.vscode' in user.git('status', '--porcelain') and '.codex' not in user.git('status', '--porcelain')
+
+    rules, home = user.project / '.git/info/exclude', pathlib.Path(user.init()['home'])
+    rules.write_text('/.mcp.json\n' + rules.read_text().replace('# Created by `coalition society init`:\n', ''))  # as release 0.7.0 left it
+    (home / 'client-settings.json').unlink()
+    user.init()
+    assert '.mcp.json' in user.git('status', '--porcelain') and '.codex' not in user.git('status', '--porcelain')
+
+    hook = user.write('project/.git/hooks/reference-transaction', '#!/bin/sh\n: another program\n', 0o755)
+    assert 'git may overwrite' in user.does('doctor')
+    user.does('society', 'init', *WAIT)
+    assert '.codex' in user.git('status', '--porcelain') and 'another program' in hook.read_text()
+    assert 'git may overwrite' not in user.does('doctor')
+
+
 def own_settings(bed):
     """git overwrites no file that the user had; later additions have a copy; doctor notices a lost entry or hook"""
     user = User(bed)
@@ -314,7 +367,8 @@ def own_settings(bed):
     created.write_text(created.read_text().replace('{', '{"theme": "my-theme",', 1))
     with user.client(earlier) as client:
         client.tool('overview')
-    user.git('merge', 'colleague')
+    assert 'would be overwritten' in user.git('merge', 'colleague', status=1)
+    user.git('reset', '-q', '--hard', 'colleague')
     said = user.does('doctor')
     assert f"gemini has lost this agent's entry in {created}" in said and str(home / 'client-settings') in said, said
     for name in 'claude', 'gemini':
@@ -348,7 +402,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
     BED = Bed(temporary)
     try:
         FAILED = play([three_commands, worktrees, explicit, host_verbs, foreign, terminal, reboot, repair, grows, undo, race, resume,
-                       shared_files, own_settings, refusals], BED, between=BED.tidy)
+                       shared_files, additions, own_settings, refusals], BED, between=BED.tidy)
     finally:
         for each in BED.users:
             each.power_off()

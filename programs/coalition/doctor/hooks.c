@@ -28,6 +28,17 @@ static void hooks_check_new_worktrees(struct doctor *d, const struct door_hooks 
                     h->folder);
 }
 
+static void hooks_check_ignored(struct doctor *d, const struct door_hooks *h, const char *root)
+{
+    if (door_hook_has(d->loop, hooks_path(d, h->common, "info/exclude"), DOOR_HOOK_IGNORED) &&
+        !door_hook_has(d->loop, hooks_path(d, h->folder, DOOR_HOOK_REFS), DOOR_HOOK_IGNORED))
+        doctor_note(d, DOCTOR_HOOKS, DOCTOR_WARNING,
+                    "in that checkout, run `coalition society init`",
+                    "git may overwrite the clients' settings in %s: %s/" DOOR_HOOK_REFS
+                    " was replaced or deleted",
+                    root, h->folder);
+}
+
 static void hooks_check_repository(struct doctor *d, const char *common)
 {
     json_t *roots = door_hook_worktrees(common, &d->arena);
@@ -40,6 +51,7 @@ static void hooks_check_repository(struct doctor *d, const char *common)
         if (!door_hooks_find(&h, root, &d->arena))
             continue;
         hooks_check_new_worktrees(d, &h);
+        hooks_check_ignored(d, &h, root);
         trouble = door_hook_trouble(d->loop, d->path, &h, &d->arena);
         if (trouble != NULL)
             doctor_note(d, DOCTOR_HOOKS, DOCTOR_WARNING,
