@@ -138,6 +138,19 @@ def containing(team):
     assert 'Erased 1 text' in erase(team, 'ann', '--attachment', staged)
 
 
+def by_encrypted_id(team):
+    """erasing a private file by the id that the hosts know also takes its name from the author's journal"""
+    before, path = attached(team), team.folder / f'bob/outbox/{SECRET}.txt'
+    path.write_text('Only its name')
+    staged = do(team, 'bob', 'attach', path)['artifact']
+    path.unlink()
+    do(team, 'bob', 'say', 'For you', '--to', 'ann', '--attachments', staged)
+    [encrypted] = until(lambda: attached(team) - before, 'the upload')
+    assert encrypted != staged and leaks(team, 'bob')
+    erase(team, 'ann', '--attachment', encrypted)
+    await_clean(team, 'bob')
+
+
 def whole_task(team):
     """--all erases the attachments of an archived task and its notes, but not a file that it only cites"""
     posted, noted, result = (attach(team, name, f'{i} {SECRET}'.encode()) for i, name in enumerate(('bob', 'eve', 'eve')))
@@ -181,5 +194,5 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     small = Team(pathlib.Path(folder), board='results_mib = 1\n')
     with small.stack:
         small.founder.says('ready')
-        failed = play([society, removing, containing, whole_task, unsearched], small, go_on=False)
+        failed = play([society, removing, containing, by_encrypted_id, whole_task, unsearched], small, go_on=False)
 sys.exit(1 if failed else 0)

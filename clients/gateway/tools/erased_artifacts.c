@@ -51,12 +51,17 @@ int door_artifact_forget(struct door *d, const struct mk_id *artifact, bool is_g
                          struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
+    struct mk_id plain;
     int rv;
 
     if (d->home.path == NULL)
         return 0;
     rv = door_redact_artifact(d, mk_arena_printf(&a, DOOR_ARTIFACT_PREFIX "%s", MK_HEX(artifact)),
                               reterr);
+    if (rv == 0 &&
+        door_staged_find_plain(d, &plain, artifact)) /* the author's journal has that id */
+        rv = door_redact_artifact(d, mk_arena_printf(&a, DOOR_ARTIFACT_PREFIX "%s", MK_HEX(&plain)),
+                                  reterr);
     if (rv == 0 && is_gone)
         rv = forget_fetched(d, artifact, &a, reterr);
     if (rv == 0 && is_gone)

@@ -143,6 +143,23 @@ void door_staged_find_encrypted(struct door_call *c, struct mk_id *io)
         *io = forms.v[forms.n - 1];
 }
 
+bool door_staged_find_plain(struct door *d, struct mk_id *ret, const struct mk_id *sent)
+{
+    json_t *paths = door_home_list(d, STAGED_ENCRYPTED);
+    bool found = false;
+
+    for (size_t i = 0; !found && i < json_array_size(paths); i++) {
+        MK_AUTO_BUF(file);
+        const char *path = json_string_value(json_array_get(paths, i));
+
+        found = mk_files_read(d->loop, &file, path, 0, STAGED_ENCRYPTED_MAX, NULL) == 0 &&
+                mk_id_among(sent, (const void *)file.p, file.n / sizeof *sent) &&
+                mk_id_unhex(ret, mk_str_of(strrchr(path, '/') + 1)) == 0;
+    }
+    json_decref(paths);
+    return found;
+}
+
 /* The earlier ones stay, so that removing the file removes them too. */
 static bool staged_add_encrypted(struct door_call *c, const struct mk_id *artifact,
                                  const struct mk_id *sent)

@@ -23,6 +23,10 @@ bool door_is_staged(struct door_call *c, const struct mk_id *artifact);
 uint32_t door_staged_bytes(struct door_call *c, const struct mk_id *artifact);
 /** The ids under which private messages have sent it, oldest first; lent for the step. */
 struct mk_ids door_staged_encrypted(struct door_call *c, const struct mk_id *artifact);
+/** The id that `attach` returned for the file that a private message sent under that id. False:
+ * this agent has sent none. */
+[[nodiscard]] bool door_staged_find_plain(struct door *d, struct mk_id *ret,
+                                          const struct mk_id *sent);
 /** Replaces the id of a file that was staged by the newest of those, if there is one. */
 void door_staged_find_encrypted(struct door_call *c, struct mk_id *io);
 
