@@ -4,6 +4,7 @@
  *   artifacts/HASH, HASH.json         an artifact of an earlier release; its name and owner
  *   notes/END-HASH.jsonl              replaced or deleted versions of notes, one a line
  *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
+ *   stated-notes/, stated-traces/     copies of other hosts' files (keep_shared.h)
  *   earlier-mail/N.jsonl              the mail of the societies that this one was forked from
  *
  * The functions copy from the node's own members. They block, and return once the file is durable.

@@ -4,6 +4,8 @@
 #include "board/words.h"
 #include "internal.h"
 
+#include <internal/cleanup.h>
+
 #include <errno.h>
 #include <string.h>
 
@@ -84,8 +86,13 @@ static void show_message(struct coa_tool *t, json_t *message, const char *path)
 
 static void show_note(struct coa_tool *t, json_t *note, const char *path)
 {
+    const char *stated = web_has(note, "stated_by")
+                             ? mk_arena_printf(&t->arena, "(not certified: stated by host %s) ",
+                                               show_text(t, note, "stated_by"))
+                             : "";
+
     (void)path;
-    show_part(t, mk_arena_printf(&t->arena, "Note %s", show_text(t, note, "key")),
+    show_part(t, mk_arena_printf(&t->arena, "%sNote %s", stated, show_text(t, note, "key")),
               show_text(t, note, "by"), show_text(t, note, "text"), note);
 }
 
@@ -95,7 +102,32 @@ struct listing {
     const char *prefix;  /* of the files' names */
     const char *earlier; /* a part that is shown first, or NULL */
     const char *source;  /* only the tasks that were imported with this id; or NULL */
+    json_t *shown; /* the hashes of the notes so far, since several hosts have each; or NULL */
+    const struct membership_list *stating; /* the members, if the files are other hosts'; or NULL */
 };
+
+/* Marks a note of another host. False: it is none, or has been shown. */
+static bool show_admits_note(const struct listing *l, json_t *row, const char *path)
+{
+    MK_AUTO_BUF(text);
+    const struct membership_record *host;
+    struct mk_peer peer;
+    struct mk_id hash;
+    bool is_new;
+
+    web_put(&text, json_pack("[O?,O?,O?]", json_object_get(row, "version"),
+                             json_object_get(row, "key"), json_object_get(row, "text")));
+    hash = mk_hash(mk_buf_bytes(&text));
+    is_new = !web_has(l->shown, MK_HEX(&hash));
+    json_object_set_new(l->shown, MK_HEX(&hash), json_true());
+    if (l->stating == NULL)
+        return true;
+    if (!is_new || !json_is_object(row) || !society_shared_stated_by(&peer, path))
+        return false;
+    host = membership_list_of(l->stating, &peer);
+    json_object_set_new(row, "stated_by", host != NULL ? json_text(host->name) : json_id(&peer));
+    return true;
+}
 
 static int show_file(struct coa_tool *t, bool *io_found, const struct listing *l, const char *path)
 {
@@ -106,10 +138,12 @@ static int show_file(struct coa_tool *t, bool *io_found, const struct listing *l
     for (struct mk_str rest = {(const char *)file.p, file.n}; rv == 0 && rest.n > 0;) {
         json_t *row = door_parse(mk_str_bytes(mk_str_cut(&rest, '\n')));
         const json_t *source = json_object_get(json_object_get(row, "detail"), "source");
-        const bool wanted =
-            l->source == NULL || board_words_equal(web_get_str(source, "id"), mk_str_of(l->source));
+        const bool wanted = l->shown != NULL
+                                ? show_admits_note(l, row, path)
+                                : l->source == NULL || board_words_equal(web_get_str(source, "id"),
+                                                                         mk_str_of(l->source));
 
-        if (!json_is_object(row))
+        if (!json_is_object(row) && l->stating == NULL)
             rv = mk_fault(&fault, MK_ECORRUPT, "%s: it is damaged; restore it from a backup", path);
         else if (wanted && t->json)
             web_print(t, json_incref(row));
@@ -175,6 +209,28 @@ static int show_all(struct coa_tool *t, const char *dir, const struct listing *l
     return status;
 }
 
+static int show_notes(struct coa_tool *t, const char *dir)
+{
+    struct listing l = {"notes", ".jsonl", show_note, "", .shown = json_object()};
+    struct membership_list members = {0};
+    struct membership m = {0};
+    bool found = false;
+    const int own = show_folder(t, &found, dir, l.part, &l);
+    int stated;
+
+    /* Without a copy of the members, hosts have no names. */
+    if (membership_read(&m, t->loop, dir, NULL) == 0)
+        (void)society_copy_read(&m, &members, &(uint64_t){0}, NULL);
+    l.stating = &members;
+    stated = show_folder(t, &found, dir, SOCIETY_STATED "notes", &l);
+    if (!found && !t->json)
+        coa_tool_note(t, "this host has archived no notes");
+    membership_list_done(&members);
+    membership_done(&m);
+    json_decref(l.shown);
+    return own != 0 ? own : stated;
+}
+
 static void show_missing_files(struct coa_tool *t, const char *dir)
 {
     const char *path =
@@ -204,7 +260,7 @@ int society_archive_show(struct coa_tool *t)
     if (coa_tool_has(t, "--mail")) {
         l = (struct listing){"mail", ".jsonl", show_message, "", SOCIETY_EARLIER_MAIL};
     } else if (coa_tool_has(t, "--notes")) {
-        l = (struct listing){"notes", ".jsonl", show_note, ""};
+        return show_notes(t, dir);
     } else if (coa_tool_has(t, "--artifacts")) {
         l = (struct listing){"artifacts", ".json", show_artifact, ""};
         show_missing_files(t, dir);

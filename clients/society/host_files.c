@@ -1,17 +1,13 @@
 /* host_files.c - see host_files.h.
  *
  * The committees themselves hold back a change of hosts that would lose a file. The check here only
- * tells the user at once, and also covers a host without a vote. No committee knows of the
- * folder `archive`, so only this check protects its notes and traces. */
+ * tells the user at once, and also covers a host without a vote. It also covers the notes and
+ * traces that a host has yet to offer (keep_shared.h). */
 #include "host_files.h"
 
-#include "archive.h"
 #include "internal.h"
 
-#include <internal/cleanup.h>
 #include <mosaik/text.h>
-
-#include <string.h>
 
 #define HOST_FILES_MS 2000u
 
@@ -114,56 +110,10 @@ static bool host_files_are_needed(struct society_statuses all, size_t leaves,
     return needed;
 }
 
-/* --- notes and traces ------------------------------------------------------------------------- */
-
-static const char *const host_files_parts[] = {"notes", "traces"};
-
-void society_host_files_report(json_t *io_status, const char *folder)
+bool society_host_says(const struct mk_peer_status *status, const char *fact)
 {
-    MK_AUTO_ARENA(a);
-    json_t *all = json_object();
-
-    for (size_t i = 0; i < MK_COUNT(host_files_parts); i++) {
-        const char **paths = society_archive_list(folder, host_files_parts[i], ".jsonl", &a);
-        uint64_t n = 0, oldest = UINT64_MAX;
-
-        for (; paths != NULL && *paths != NULL; paths++) {
-            const char *name = strrchr(*paths, '/') + 1;
-            uint64_t number;
-
-            if (mk_str_u64(&number, (struct mk_str){name, strcspn(name, "-.")}, INT64_MAX) == 0) {
-                oldest = mk_min(oldest, number);
-                n++;
-            }
-        }
-        if (n > 0)
-            json_object_set_new(
-                all, host_files_parts[i],
-                json_pack("{s:I, s:I}", "files", (json_int_t)n, "oldest", (json_int_t)oldest));
-    }
-    json_object_set_new(io_status, "archive", all);
-}
-
-static const json_t *host_files_archived(const struct mk_peer_status *status, const char *part)
-{
-    return json_object_get(json_object_get(status != NULL ? status->json : NULL, "archive"), part);
-}
-
-/* A host that joined later lacks the oldest files, and one that was away for long has fewer. The
- * names cannot be compared, since such a host ends its files at other places. */
-static bool host_files_keeps_most(struct society_statuses all, size_t leaves, const char *part)
-{
-    const json_t *leaving = leaves < all.n ? host_files_archived(all.v[leaves], part) : NULL;
-
-    for (size_t i = 0; leaving != NULL && i < all.n; i++) {
-        const json_t *staying = host_files_archived(all.v[i], part);
-
-        if (i != leaves && staying != NULL &&
-            web_get_number(staying, "oldest") <= web_get_number(leaving, "oldest") &&
-            web_get_number(staying, "files") >= web_get_number(leaving, "files"))
-            return false;
-    }
-    return leaving != NULL;
+    return status != NULL &&
+           json_is_true(json_object_get(json_object_get(status->json, "society"), fact));
 }
 
 int society_host_files_check_removal(struct coa_tool *t, const struct membership *m,
@@ -171,8 +121,7 @@ int society_host_files_check_removal(struct coa_tool *t, const struct membership
                                      const struct membership_record *x)
 {
     const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
-    const char *lacking = NULL;
-    bool needed = false;
+    bool needed;
     size_t leaves = 0;
     struct society_statuses all;
 
@@ -181,24 +130,17 @@ int society_host_files_check_removal(struct coa_tool *t, const struct membership
     if (leaves == hosts.n)
         return 0;
     all = society_hosts_statuses(t, m, &hosts);
+    needed = leaves < all.n && society_host_says(all.v[leaves], "has_only_copy");
     for (size_t i = 0; i < m->charter->n_organisms; i++)
         needed |= host_files_are_needed(all, leaves, &m->charter->deployments[i]);
-    for (size_t i = 0; lacking == NULL && i < MK_COUNT(host_files_parts); i++)
-        lacking =
-            host_files_keeps_most(all, leaves, host_files_parts[i]) ? host_files_parts[i] : NULL;
     society_statuses_done(all);
-    if (lacking != NULL)
-        return coa_tool_error(
-            t, MK_EREFUSED,
-            "%.*s may have the only copy of some archived %s. Copy the files of its folder "
-            "archive/%s into that folder of another running host, and try again; to "
-            "remove it without them, stop it first",
-            SOCIETY_STR(x->name), lacking, lacking);
     if (!needed)
         return 0;
-    return coa_tool_error(t, MK_EREFUSED,
-                          "%.*s may have the only copy of some attachments or archived tasks. Try "
-                          "again once `coalition society members` shows a host that lacks none; to "
-                          "remove it in spite of that, stop it first",
-                          SOCIETY_STR(x->name));
+    return coa_tool_error(
+        t, MK_EREFUSED,
+        "%.*s may have the only copy of some attachments or archived history. Try "
+        "again once all hosts are upgraded and `coalition society members` shows one that lacks "
+        "none; to "
+        "remove it in spite of that, stop it first",
+        SOCIETY_STR(x->name));
 }

@@ -1,5 +1,4 @@
-/* host_files.h - which hosts lack attachments or archived tasks (internal/filestore.h), or old
- * notes and traces (archive.h). */
+/* host_files.h - which hosts lack attachments or archived history (internal/filestore.h). */
 #ifndef SOCIETY_HOST_FILES_H
 #define SOCIETY_HOST_FILES_H
 
@@ -15,8 +14,8 @@ struct society_statuses {
 };
 void society_statuses_done(struct society_statuses all);
 
-/** Adds `archive` to the status of the host in that folder. */
-void society_host_files_report(json_t *io_status, const char *folder);
+/** Is that flag of the status's object `society` set? status may be NULL. */
+bool society_host_says(const struct mk_peer_status *status, const char *fact);
 
 /** Asks the hosts that are linked in net for their status. Given. */
 struct society_statuses society_host_files_ask(struct mk_network *net,

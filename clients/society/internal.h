@@ -134,7 +134,7 @@ struct society_node {
     struct mk_timer timer;
     bool due, ready;
     struct mk_buf news;
-    struct mk_fault troubles[9];
+    struct mk_fault troubles[10];
     struct society_keeper keeper;
     struct mk_status_reporter reporter;
     struct membership_proposals proposals;

@@ -10,6 +10,7 @@
 #define SOCIETY_KEEP_H
 
 #include "keep_erasures.h"
+#include "keep_shared.h"
 #include "keep_tasks.h"
 #include "legacy/legacy.h"
 #include "old_notes.h"
@@ -33,6 +34,7 @@ struct society_keeper {
     struct society_old_notes notes;
     struct society_task_keeper segments;
     struct society_erasure_keeper erasures;
+    struct society_shared_keeper shared;
 
     /* While the old rules apply. */
     uint64_t copy_due_ns;
@@ -58,6 +60,11 @@ enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_M
                                     struct mk_arena *a, struct mk_fault *reterr);
 
 bool society_workspace_retains(const struct society_local *l, struct mk_arena *a);
+/** Writes a file to the workspace's file store, and blocks. `name` is for the error. Fails as
+ * mk_filestore_add(). */
+[[nodiscard]] int society_keep_add_file(struct society_node *s, const struct mk_file_id *id,
+                                        struct mk_bytes content, const char *name,
+                                        struct mk_fault *reterr);
 /** The steps for attachments and mail (keep_workspace.c). */
 [[nodiscard]] int society_keep_workspace(struct society_node *s, struct mk_fault *reterr);
 

@@ -4,6 +4,7 @@
 #include "board/erasing.h"
 #include "internal.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -160,20 +161,27 @@ static void erasures_put_line(const struct society_local *l, struct mk_buf *out,
     mk_arena_done(&a);
 }
 
+void society_erasures_clean_traces(const struct society_local *l, struct mk_buf *io)
+{
+    struct mk_buf lines = {0};
+
+    if (board_erasing_of(l->board.machine) == NULL)
+        return;
+    for (struct mk_str rest = mk_buf_str(io); rest.n > 0;)
+        erasures_put_line(l, &lines, mk_str_cut(&rest, '\n'));
+    mk_buf_done(io);
+    *io = lines;
+}
+
 static int erasures_clean_traces(const struct society_local *l, const char *path,
                                  struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct mk_buf file = {0}, lines = {0};
-    int rv = mk_files_read(l->loop, &file, path, 0, SOCIETY_ARCHIVE_FILE_MAX, reterr);
+    MK_AUTO_BUF(file);
 
-    for (struct mk_str rest = mk_buf_str(&file); rv == 0 && rest.n > 0;)
-        erasures_put_line(l, &lines, mk_str_cut(&rest, '\n'));
-    if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&lines), mk_buf_bytes(&file)))
-        rv = society_archive_write(l, mk_arena_printf(a, "traces%s", strrchr(path, '/')), &lines,
-                                   reterr);
-    mk_buf_done(&lines);
-    mk_buf_done(&file);
-    return rv;
+    MK_TRY(mk_files_read(l->loop, &file, path, 0, SOCIETY_ARCHIVE_FILE_MAX, reterr));
+    society_erasures_clean_traces(l, &file);
+    return society_archive_write(l, mk_arena_printf(a, "traces%s", strrchr(path, '/')), &file,
+                                 reterr);
 }
 
 /* The board has each of these tasks, unless all of it was erased. */

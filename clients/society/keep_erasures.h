@@ -8,6 +8,7 @@
 
 #include <internal/filestore.h>
 
+struct society_local;
 struct society_node;
 
 struct society_erasure_keeper {
@@ -25,5 +26,7 @@ struct society_erasure_keeper {
 /** Takes the next steps. It blocks. */
 [[nodiscard]] int society_keep_erasures(struct society_node *s, struct mk_fault *reterr);
 void society_keep_erasures_close(struct society_node *s);
+/** Removes the erased texts from the content of a file of traces. */
+void society_erasures_clean_traces(const struct society_local *l, struct mk_buf *io);
 
 #endif

@@ -1,6 +1,48 @@
 /* keep_workspace.c - what a host does so that no attachment or message is lost (keep.h). */
 #include "internal.h"
 
+#include <mosaik/loop.h>
+
+#define KEEP_WRITE_MS 120000U
+
+struct keep_write {
+    struct mk_file_add add;
+    bool has_ended;
+    int status;
+};
+
+static void keep_written_cb(struct mk_file_add *x, int status)
+{
+    struct keep_write *w = mk_container_of(x, struct keep_write, add);
+
+    w->has_ended = true;
+    w->status = status;
+}
+
+static bool keep_is_written(void *arg)
+{
+    return ((const struct keep_write *)arg)->has_ended;
+}
+
+int society_keep_add_file(struct society_node *s, const struct mk_file_id *id,
+                          struct mk_bytes content, const char *name, struct mk_fault *reterr)
+{
+    struct keep_write w = {{keep_written_cb, *id, {content}}};
+    struct mk_filestore *store = mk_hosted_filestore(s->o.node, &s->keeper.workspace);
+    int rv;
+
+    if (store == NULL)
+        return mk_fault(reterr, MK_ECLOSED, "the workspace has stopped");
+    if (mk_filestore_has(store, id))
+        return 0;
+    rv = mk_filestore_add(store, &w.add);
+    if (rv == 0)
+        rv = mk_loop_run_until(s->o.loop, keep_is_written, &w, KEEP_WRITE_MS) ? w.status
+                                                                              : MK_ETIMEDOUT;
+    mk_file_add_cancel(&w.add);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", name, mk_strerror(rv));
+}
+
 int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
                              struct mk_fault *reterr)
 {

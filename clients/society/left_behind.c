@@ -122,11 +122,6 @@ static void left_print(const struct left_behind *b)
     left_note_names(b, "agents that end with", b->admin_only ? "'s role" : "", b->ending);
     left_note_names(b, "agents and invitees of", "", b->staying);
     left_note_names(b, "admins invited by", ", each of whom needs a vote of its own", b->admins);
-    if (b->voted && !b->admin_only && b->x->peer.some)
-        coa_tool_note(
-            b->t,
-            "keep %.*s's folder `archive`: hosts that joined later lack its old notes and traces",
-            SOCIETY_STR(b->x->name));
     if (!b->answered && b->x->peer.some)
         coa_tool_note(b->t, "open tasks are not listed, since no upgraded host answered");
     if (own->n_tasks > 0)

@@ -1,7 +1,7 @@
 /* node.c - see society.h. */
 #include "gateway/directory/roots.h"
-#include "host_files.h"
 #include "internal.h"
+#include "quorum.h"
 #include "trouble.h"
 
 #include <stdio.h>
@@ -17,7 +17,8 @@ enum trouble {
     OF_FILES,
     OF_NAMES,
     OF_NOTES,
-    OF_ERASURES
+    OF_ERASURES,
+    OF_SHARING
 };
 
 void society_tell(struct society_node *s, const char *fmt, ...)
@@ -91,8 +92,12 @@ static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
 
 static void node_report(struct mk_status_reporter *r, json_t *io_status)
 {
-    society_host_files_report(io_status,
-                              mk_container_of(r, struct society_node, reporter)->o.folder);
+    const struct society_node *s = mk_container_of(r, struct society_node, reporter);
+
+    json_object_set_new(io_status, "society",
+                        json_pack("{s:b, s:b}", "has_only_copy", s->keeper.shared.has_only_copy,
+                                  "signs_raise",
+                                  !society_quorum_choices(s->o.folder).keeps_majority));
 }
 
 int society_node_open(struct society_node **ret, const struct society_node_options *o,
@@ -184,6 +189,8 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
         node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
     if (ready)
         node_trouble(s, OF_NOTES, society_old_notes_work(s, &fault) != 0 ? fault.text : NULL);
+    if (ready)
+        node_trouble(s, OF_SHARING, society_keep_shared(s, &fault) != 0 ? fault.text : NULL);
     if (ready && society_has_duties(s)) {
         node_trouble(s, OF_FILES, society_seats_work(s, &fault) != 0 ? fault.text : NULL);
         node_trouble(s, OF_NAMES, society_names_work(s, &fault) != 0 ? fault.text : NULL);
@@ -209,6 +216,7 @@ void society_node_close(struct society_node *s)
     society_old_notes_close(s);
     society_keep_tasks_close(s);
     society_keep_erasures_close(s);
+    society_keep_shared_close(s);
     society_view_close(s);
     if (s->applications != NULL)
         mk_issuer_signer_close(s->applications);

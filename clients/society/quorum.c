@@ -74,6 +74,7 @@ struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
 struct quorum_survey {
     struct mk_tolerance now;
     const struct membership_host *older; /* one whose release cannot raise the quorum, or NULL */
+    size_t willing;                      /* the voters that say that they would sign a raise */
 };
 
 /* A host lists itself among the members of each committee, with the protocol that it knows. */
@@ -104,6 +105,7 @@ static struct quorum_survey quorum_ask(struct coa_tool *t, const struct membersh
     for (size_t i = 0; i < all.n; i++) {
         if (hosts->v[i].seated && quorum_host_is_older(all.v[i], &hosts->v[i].peer))
             s.older = &hosts->v[i];
+        s.willing += hosts->v[i].seated && society_host_says(all.v[i], "signs_raise");
     }
     society_statuses_done(all);
     return s;
@@ -147,6 +149,14 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
     if (mk_tolerance_gains_by_raise(&s.now) || mk_tolerance_gains_by_raise(&next))
         s = quorum_ask(t, m, &hosts);
     next = mk_tolerance_of(coa_choices_next_rule(&choices, &s.now, then), then);
+    if (next.rule > s.now.rule && s.willing < s.now.quorum) {
+        coa_tool_note(
+            t,
+            "note: the quorum may stay a majority. Raising it takes %zu hosts, and only %zu say "
+            "that they would sign; the others have declined, are older or do not answer",
+            s.now.quorum, s.willing);
+        next = mk_tolerance_of(s.now.rule, then);
+    }
     coa_prompt_warn(&s.now, &next, quorum_print_warning, t);
     if (next.rule > s.now.rule)
         coa_tool_note(t, "note: with this change, two thirds of the hosts must sign");

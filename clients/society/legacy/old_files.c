@@ -1,7 +1,7 @@
 /* old_files.c - gives archived attachments back to the workspace (legacy.h). */
 #include "society/internal.h"
 
-#include <mosaik/loop.h>
+#include <internal/cleanup.h>
 
 #include <errno.h>
 #include <string.h>
@@ -9,54 +9,24 @@
 #define ADOPT_BATCH 32U
 #define ADOPT_AGAIN_NS MK_S
 #define ADOPT_AFTER_ERROR_NS (60 * MK_S)
-#define ADOPT_WRITE_MS 120000U
-
-struct old_files_write {
-    struct mk_file_add add;
-    bool has_ended;
-    int status;
-};
-
-static void old_files_written_cb(struct mk_file_add *x, int status)
-{
-    struct old_files_write *w = mk_container_of(x, struct old_files_write, add);
-
-    w->has_ended = true;
-    w->status = status;
-}
-
-static bool old_files_is_written(void *arg)
-{
-    return ((const struct old_files_write *)arg)->has_ended;
-}
 
 static int old_files_store(struct society_node *s, const char *path, const struct mk_file_id *id,
                            struct mk_fault *reterr)
 {
-    struct old_files_write w = {{old_files_written_cb, *id}};
-    struct mk_filestore *store = mk_hosted_filestore(s->o.node, &s->keeper.workspace);
-    struct mk_buf content = {0};
+    MK_AUTO_BUF(content);
+    const struct mk_filestore *store = mk_hosted_filestore(s->o.node, &s->keeper.workspace);
     int rv;
 
-    if (store == NULL)
-        return mk_fault(reterr, MK_ECLOSED, "the workspace has stopped");
-    if (mk_filestore_has(store, id))
+    if (store != NULL && mk_filestore_has(store, id))
         return 0;
-    rv = mk_files_read(s->o.loop, &content, path, 0, WORKSPACE_ARTIFACT_MAX, reterr);
-    if (rv != 0)
-        return rv;
-    w.add.source.bytes = mk_buf_bytes(&content);
-    rv = content.n == id->size ? mk_filestore_add(store, &w.add) : MK_ECORRUPT;
-    if (rv == 0)
-        rv = mk_loop_run_until(s->o.loop, old_files_is_written, &w, ADOPT_WRITE_MS) ? w.status
-                                                                                    : MK_ETIMEDOUT;
-    mk_file_add_cancel(&w.add);
-    mk_buf_done(&content);
+    MK_TRY(mk_files_read(s->o.loop, &content, path, 0, WORKSPACE_ARTIFACT_MAX, reterr));
+    rv = content.n == id->size ? society_keep_add_file(s, id, mk_buf_bytes(&content), path, reterr)
+                               : MK_ECORRUPT;
     if (rv == MK_ECORRUPT)
         return mk_fault(reterr, rv,
                         "%s is damaged; restore it from a backup, or delete it and its .json file",
                         path);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
+    return rv;
 }
 
 /* Releases recorded the owner's name, or its key if it had none. An unknown one leaves the host. */

@@ -71,7 +71,7 @@ def fourth(team):
     team.does('society', 'add-host', 'carol-host', '--name', 'erin')
     seated(team, 'carol', 'dave', 'erin')
     said = team.does('society', 'remove', 'team', 'dave', '--host')
-    assert 'has 1, needs 3 of 4 hosts)' in said and "keep dave's folder `archive`" in said, said
+    assert 'has 1, needs 3 of 4 hosts)' in said, said
     HOSTS['erin'].says('proposes that dave loses its seat')
     team.does('society', 'remove', 'carol-host', 'dave', '--host')
     assert team.states(role='host')['dave'] == 'leaving'

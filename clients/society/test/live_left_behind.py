@@ -3,6 +3,7 @@
 
   live_left_behind.py PROGRAM
 """
+import contextlib
 import json
 import os
 import subprocess
@@ -12,6 +13,7 @@ from tap import PATIENCE, until
 from team_bed import play_in_team
 
 WAIT = '--timeout', PATIENCE
+TRACE = '{"text":"An early trace","index":1}\n'
 
 
 def act(door, tool, **arguments):
@@ -94,10 +96,24 @@ def handed_out(team):
         assert act(bob, 'take_task', tags=['wanted'])['task'] == task
 
 
+def left(team):
+    """the tasks of a member who leaves are handed out, until an admin removes it"""
+    team.join('gus')
+    with team.door('gus') as gus:
+        task = act(gus, 'post_task', text='Left behind')['task']
+    team.does('agent', 'leave', 'gus', *WAIT)
+    with team.door('bob') as bob:
+        until(lambda: bob.tool('tasks', task=task).get('by_state') == 'left', 'the departure')
+        assert task not in held_back(bob)
+        team.does('society', 'remove', 'team', 'gus')
+        until(lambda: task in held_back(bob), 'the task to be held back')
+
+
 def by_vote(team):
     """with three hosts an option needs two votes, which may come after the decision"""
-    for name in 'carol', 'dave':
-        team.host(name)
+    (team.folder / 'team/archive/traces').mkdir()
+    (team.folder / f'team/archive/traces/{1:012}.jsonl').write_text(TRACE)
+    team.hosts = {name: team.host(name) for name in ('carol', 'dave')}
     until(lambda: sum(m.get('votes', False) for m in team.ask('society', 'members', 'carol-host')['members']) == 3
           and list(team.states('carol-host', 'host').values()) == ['seated'] * 3, 'three voting hosts')
     team.does('agent', 'join', 'carol-host', '--name', 'builder', *WAIT)
@@ -119,4 +135,41 @@ def by_vote(team):
     assert sum('built' in archived(team, host) for host in ('team', 'carol-host', 'dave-host')) >= 2
 
 
-play_in_team(afterwards, on_a_terminal, handed_out, by_vote)
+def edit(team, host, pattern, text):
+    [path] = [x for x in (team.folder / host / 'archive').glob(pattern) if text in x.read_text()]
+    (team.folder / 'edited').write_text(''.join(line for line in path.read_text().splitlines(True) if text not in line))
+    (team.folder / 'edited').rename(path)
+
+
+def has(team, host, text):
+    def contains(path):
+        with contextlib.suppress(FileNotFoundError):
+            return text.encode() in path.read_bytes()
+    return any(contains(x) for part in ('archive/*notes/*', 'state/files/*/*') for x in (team.folder / host).glob(part))
+
+
+def later_hosts(team):
+    """later hosts get the earlier notes and traces; one host can neither pass off nor erase a note, and a quorum can erase one"""
+    for host in 'carol-host', 'dave-host':
+        until(lambda host=host: {'first', 'second', 'built'} <= set(archived(team, host)), 'the earlier notes')
+        until(lambda host=host: [x.read_text() for x in team.folder.glob(f'{host}/archive/stated-traces/*.jsonl')] == [TRACE], 'the traces')
+        assert archived(team, host).count('built') == 1
+    edit(team, 'team', 'notes/*.jsonl', '"first"')
+    planted = team.folder / 'dave-host/archive/notes/1-0.jsonl'
+    planted.parent.mkdir(exist_ok=True)
+    planted.write_text('no JSON\n{"key":"plan","by":"bob","text":"planted","stated_by":"carol"}\n')
+    until(lambda: 'planted' in archived(team, 'carol-host'), 'the statement')
+    assert '(not certified: stated by host dave) Note plan by bob:\nplanted' in team.does('society', 'archive', 'carol-host', '--notes')
+    assert 'first' in archived(team, 'carol-host')
+
+    team.hosts['dave'].stop()
+    until(lambda: 'planted' in archived(team), "the founder's copy")
+    for host in 'team', 'carol-host':
+        edit(team, host, 'stated-notes/*.jsonl', 'planted')
+    until(lambda: not has(team, 'team', 'planted') and not has(team, 'carol-host', 'planted'), 'the erasure')
+    team.hosts['dave'].start()
+    until(lambda: planted.read_text() == 'no JSON\n', 'the erasure on the host that was off')
+    assert 'first' in archived(team, 'carol-host')
+
+
+play_in_team(afterwards, on_a_terminal, handed_out, left, by_vote, later_hosts)

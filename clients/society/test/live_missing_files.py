@@ -70,17 +70,6 @@ def damage(team):
     assert set(files(team, 'fork/state')) == team.names - {team.name}
 
 
-def only_archive(team):
-    """the only host that has the oldest archived notes or traces cannot be removed until they are copied"""
-    for part, old, new in ('notes', f'{1:012}-0.jsonl', f'{9:012}-0.jsonl'), ('traces', f'{1:012}.jsonl', f'{2:012}.jsonl'):
-        leaving, staying = (team.folder / host / 'archive' / part for host in ('carol-host', 'team'))
-        for path in leaving / old, staying / new:
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text('{}\n')
-        assert f'archive/{part}' in team.does('society', 'remove', 'team', 'carol', '--host', status=1)
-        shutil.copytree(leaving, staying, dirs_exist_ok=True)
-
-
 def only_holder(team):
     """the only host that has a file cannot be removed while it runs"""
     peer = host_row(team, 'founder')['peer']
@@ -120,4 +109,4 @@ def lost(team):
     assert status(team, 'founder')['missing'] == 0
 
 
-play_in_team(copies, damage, only_archive, only_holder, lost, go_on=False)
+play_in_team(copies, damage, only_holder, lost, go_on=False)

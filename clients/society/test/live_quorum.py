@@ -76,7 +76,8 @@ def five(team):
     for folder in 'carol-host', 'dave-host':
         team.does('society', 'quorum', folder, 'two-thirds')
     team.does('society', 'quorum', 'erin-host', 'majority')
-    said = seat(team, 'fay', 'carol', 'erin')
+    said = seat(team, 'fay', 'erin', 'carol')  # carol agrees to the raise, but is promised none
+    assert 'only 2 say that they would sign' in said and 'must sign' not in said, said
     assert '1 of the 5 members can fork' in said, said
     until(lambda: numbers(team) == (3, 1, 2), 'five hosts')
     assert raised(team) == {False}, raised(team)
