@@ -102,11 +102,11 @@ groups:
         annotations:
           summary: A member's votes or signatures arrive late. Ask its owner to check its disk, load and links.
       - alert: StillOnRaft
-        expr: coalition_component_member_awaited == 1
+        expr: coalition_component_awaits_switch == 1
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: One dishonest leader can stop this committee until this member has upgraded or returned.
+          summary: One dishonest leader can stop this committee until it switches to Simplex. Run `coalition doctor`.
       - alert: FilesMissing
         expr: coalition_component_files_missing > 0
         for: 30m

@@ -19,10 +19,8 @@ bool mk_reports_contradict(const struct mk_reports *r, const json_t *component, 
 bool mk_reports_deny(const struct mk_reports *r, const char *key);
 /** The highest number under that key that half of the roster reaches. */
 uint64_t mk_reports_median(const struct mk_reports *r, const char *key);
-/** The keys `ordering`, `view`, `view_leader`, `turns`, `conduct` and `switch_awaits` of a
- * component, as far as half of the roster supports them, and `switch_blockers`. h is the verdict on
- * the same reports.
- * Given. */
+/** The keys `ordering`, `view`, `view_leader`, `turns` and `conduct` of a component, as far as half
+ * of the roster supports them. h is the verdict on the same reports. Given. */
 json_t *mk_reports_ordering(const struct mk_reports *r, const struct mk_health *h);
 
 #endif

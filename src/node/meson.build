@@ -29,7 +29,7 @@ mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.
 mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/files.c',
   'status/forward.c', 'status/recheck.c', 'status/health.c', 'status/operate_client.c', 'status/retention.c', 'status/runs.c',
   'status/skips.c', 'status/stall.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c', 'status/survey.c',
-  'status/trace_client.c', 'status/blockers.c', 'status/ordering.c', 'status/reports.c', 'status/findings.c',
+  'status/trace_client.c', 'status/ordering.c', 'status/reports.c', 'status/findings.c',
   'status/peer_status.c', 'status/restarts.c', 'status/asker.c', 'status/insiders.c', 'status/withhold.c')
 mosaik_src += files('journal/drop.c', 'journal/embedded.c', 'journal/fill.c', 'journal/folder.c', 'journal/hosts.c', 'journal/keeper.c', 'journal/lineage.c',
   'journal/present.c', 'journal/reader.c', 'journal/serve.c', 'journal/take.c')

@@ -76,7 +76,7 @@ def false_reports(h: Hosts) -> None:
             {'trust': {**own['trust'], 'quorum': 9}}, {'first_roster': []}, {'retired': {'in_effect': True}}, {'refuses_growth': 'full'},
             {'caps': [{'name': 'keys', 'used': 1, 'allowed': 1, 'verdict': 'full'}], 'revisions': [{'failed': {}}]},
             {'undecided': {'own': True, 'blocks': True}, 'skipped': {'total': 1, 'recent': [{'entry': 1}]}, 'writes_blocked': slander},
-            {'commit': 10**9, 'members': []}, {'ordering': 'raft', 'switch_awaits': [{'peer': victim, 'must': 'upgrade'}]}]
+            {'commit': 10**9, 'members': []}, {'ordering': 'raft'}]
     for leader in victim, h.peer[liar]:
         transfer(leader)
         for lie in lies:
@@ -165,7 +165,7 @@ def dashboard(h: Hosts) -> None:
             return {series['metric']['owner'] for series in query(f'{text} > 0.5')}
         for text in 'ALERTS{alertname="MemberMissesTurns"}', PANELS['Missed turns']['expr'], PANELS['Conflicting signatures']['expr']:
             until(lambda: owners(text) == set(h.program), text)
-        assert {series['value'][1] for series in query('coalition_component_member_awaited')} == {'0'}
+        assert {series['value'][1] for series in query('coalition_component_awaits_switch')} == {'0'}
 
 
 def page(h: Hosts) -> None:

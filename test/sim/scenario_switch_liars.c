@@ -15,8 +15,6 @@
 #include "group/roster/switched.h"
 #include "group/simplex/driver_int.h"
 #include "group/snapshots/snapshots.h"
-#include "node/status/ordering.h"
-#include "state/headroom.h"
 #include "state/ordering.h"
 #include "toy.h"
 
@@ -462,36 +460,6 @@ static void an_absent_member_prevents_it_only_below_its_level(void **state)
     switch_finish(c, 0xf, 2);
 }
 
-static void vote_on_room(struct cluster *c, unsigned voter, enum mk_headroom_vote vote)
-{
-    struct mk_buf command = {0};
-
-    mk_headroom_vote_put(&command, vote);
-    assert_true(
-        mk_headroom_take_vote(cluster_group(c, 1)->st, &c->peers[voter], mk_buf_bytes(&command)));
-    mk_buf_done(&command);
-}
-
-static void a_member_reports_who_prevents_it(void **state)
-{
-    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 27});
-    struct mk_ordering o;
-
-    (void)state;
-    world_isolate(c->w, 3);
-    world_run(c->w, LATER_MS);
-    vote_on_room(c, 2, MK_HEADROOM_SHORT_OF_DISK);
-    mk_ordering_of(cluster_group(c, 1), &o);
-    assert_null(o.members[2].must); /* growth goes on */
-    vote_on_room(c, 1, MK_HEADROOM_AGREES);
-    mk_ordering_of(cluster_group(c, 1), &o);
-    assert_string_equal(o.members[0].must, "upgrade");
-    assert_null(o.members[1].must);
-    assert_string_equal(o.members[2].must, "make room");
-    assert_string_equal(o.members[3].must, "return");
-    cluster_free(c);
-}
-
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -512,7 +480,6 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_member_that_never_votes_does_not_prevent_it),
         cmocka_unit_test(a_member_that_keeps_reconnecting_does_not_prevent_it),
         cmocka_unit_test(an_absent_member_prevents_it_only_below_its_level),
-        cmocka_unit_test(a_member_reports_who_prevents_it),
     };
 
     if (argc > 1)

@@ -177,52 +177,18 @@ static void ordering_find_conflicts(struct ordering_review *r, const struct heal
     json_decref(conflict);
 }
 
-static void ordering_find_awaited(struct ordering_review *r, json_t *awaited)
+/* The same command finishes an order that is open, and removes a member that prevents the switch.
+ */
+static void ordering_find_raft(struct ordering_review *r, const struct health *h, const json_t *o)
 {
-    struct mk_buf next = {0};
-
-    if (awaited == NULL)
+    if (strcmp(text_at(o, "ordering"), "raft") != 0 ||
+        h->best->said->trust.in_force.rule == MK_TRUST_ALL)
         return;
-    for (size_t i = 0; i < json_array_size(awaited); i++) {
-        json_t *m = json_array_get(awaited, i);
-
-        mk_buf_printf(&next, "%s must %s; ", ordering_label(r, m), text_at(m, "must"));
-    }
-    mk_buf_put_str(&next, "it switches to Simplex once all members are upgraded and linked");
-    ordering_add_fault(r, "raft", NULL, "is still on Raft, where one dishonest leader can stop it",
-                       mk_buf_text(&next));
-    mk_buf_done(&next);
-}
-
-static void ordering_find_blocker(struct ordering_review *r, json_t *blocker, size_t may_lie)
-{
-    const char *peer = text_at(blocker, "peer"), *must = text_at(blocker, "must");
-    const json_t *by = json_object_get(blocker, "reported_by");
-    const bool is_certain = json_array_size(by) > may_lie;
-    json_t *witness = json_pack("{s:O}", "peer", json_array_get(by, 0));
-    const char *what, *next;
-
-    (void)ordering_label(r, blocker);
-    if (is_certain) {
-        what = mk_arena_printf(&r->arena,
-                               "keeps the committee on Raft: %zu members report that it must %s, "
-                               "although it answers as an upgraded host",
-                               json_array_size(by), must);
-        next = mk_arena_printf(
-            &r->arena,
-            "%s; if it blocks that too, they run `coalition committee FILE --force --remove %.16s`",
-            ordering_advise_replacement(r, "ask its owner to check its links and room, or", peer),
-            peer);
-    } else {
-        what = mk_arena_printf(
-            &r->arena, "must %s before the switch to Simplex, by the word of %s%s alone", must,
-            ordering_label(r, witness), json_array_size(by) > 1 ? " and few others" : "");
-        next = "ask their owners to check the link between them; if it works, one of them lies: "
-               "move the lead to a third host with `coalition committee FILE --transfer PEER`, and "
-               "replace the one that this host then names";
-    }
-    ordering_add_fault(r, "blocks_switch", peer, what, next);
-    json_decref(witness);
+    ordering_add_fault(
+        r, "raft", NULL, "is still on Raft, where one dishonest leader can stop it",
+        "it switches to Simplex once a quorum of its members signs. If a forced removal is "
+        "unfinished, or a member prevents the switch, a quorum of the owners runs `coalition "
+        "committee NODE --force`, as in docs/how-to/removal.md");
 }
 
 json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust, const char *path)
@@ -240,10 +206,7 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
         ordering_find_conflicts(&r, h, trust);
         ordering_find_conduct(&r, h, json_object_get(o, "conduct"));
         ordering_find_misses(&r, json_object_get(o, "turns"));
-        ordering_find_awaited(&r, json_object_get(o, "switch_awaits"));
-        for (size_t i = 0; i < json_array_size(json_object_get(o, "switch_blockers")); i++)
-            ordering_find_blocker(&r, json_array_get(json_object_get(o, "switch_blockers"), i),
-                                  mk_max((h->n - 1) / 3, 1));
+        ordering_find_raft(&r, h, o);
     }
     json_object_set_new(o, "faults", r.faults);
     mk_arena_done(&r.arena);

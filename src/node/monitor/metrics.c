@@ -298,7 +298,7 @@ struct component_facts {
     struct mk_serve_stats serve;
     struct mk_filestore_status files;
     struct mk_ordering ordering;
-    uint64_t simplex;
+    uint64_t simplex, awaits_switch;
     uint64_t conflicts, writes_blocked, short_of_room, clock_s;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
@@ -317,6 +317,8 @@ static const struct metric component_metrics[] = {
     {"component_retired", GAUGE, FACT(retired), "1 once its retirement marker is applied."},
     {"component_term", GAUGE, FACT(st.term), "The term of the member that leads."},
     {"component_simplex", GAUGE, FACT(simplex), "1 when Simplex orders the log, and 0 for Raft."},
+    {"component_awaits_switch", GAUGE, FACT(awaits_switch),
+     "1 while a committee with majority trust is still on Raft."},
     {"component_view", GAUGE, FACT(ordering.view), "The present view of Simplex; 0 under Raft."},
     {"component_commit_index", GAUGE, FACT(st.commit), "Entries known to be committed."},
     {"component_applied_index", GAUGE, FACT(st.applied), "Entries applied."},
@@ -381,6 +383,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
         mk_filestore_status(mk_group_filestore(h->group), &f->files);
     mk_ordering_of(h->group, &f->ordering);
     f->simplex = f->ordering.is_simplex;
+    f->awaits_switch = f->ordering.awaits_switch;
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
     f->conflicts = mk_group_conflicts(h->group);
@@ -447,8 +450,6 @@ static const struct metric member_metrics[] = {
      "1 when a member exceeds its share of the log or of a link."},
     {"component_member_conflict", GAUGE, FACT(has_conflict),
      "1 when evidence shows that a member signed conflicting statements."},
-    {"component_member_awaited", GAUGE, FACT(is_awaited),
-     "1 when a member must upgrade or return before Simplex can begin."},
 };
 
 static void metrics_put_member(struct mk_buf *out, const struct metric *metric,
@@ -471,7 +472,7 @@ static void metrics_put_members(struct mk_buf *out, const struct component_facts
     for (size_t m = 0; m < MK_COUNT(member_metrics); m++) {
         metrics_head_of(out, &member_metrics[m]);
         for (const struct component_facts *f = v; f < v + n; f++)
-            for (size_t i = 0; (f->simplex || f->ordering.awaits_switch) && i < f->ordering.n; i++)
+            for (size_t i = 0; (f->simplex || f->awaits_switch) && i < f->ordering.n; i++)
                 metrics_put_member(out, &member_metrics[m], f, &f->ordering.members[i]);
     }
 }

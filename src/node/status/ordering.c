@@ -4,27 +4,9 @@
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
-#include "state/headroom.h"
 #include "state/retirement.h"
 
-#include <internal/levels.h>
-
-static const char *ordering_demand(const struct mk_member *m)
-{
-    const enum mk_headroom_vote room = mk_headroom_vote_of(m->g->st, &m->peer);
-
-    if (!mk_member_is_live(m))
-        return "return";
-    if (m->newest < MK_PROTOCOL_STATEMENTS)
-        return "upgrade";
-    return mk_headroom_stops_growth(m->g->st) && room != MK_HEADROOM_ENOUGH &&
-                   room != MK_HEADROOM_AGREES
-               ? "make room"
-               : NULL;
-}
-
-static void ordering_observe(struct mk_ordering_member *io, const struct mk_member *m,
-                             bool awaits_switch)
+static void ordering_observe(struct mk_ordering_member *io, const struct mk_member *m)
 {
     const struct mk_order_turns t = m->g->ordering->standing(m).turns;
 
@@ -39,8 +21,6 @@ static void ordering_observe(struct mk_ordering_member *io, const struct mk_memb
     io->floods = io->health.flood[0] != '\0';
     io->is_failing =
         io->is_linked && !io->is_slow && !io->is_silent && mk_order_turns_are_failing(t);
-    io->must = awaits_switch && m->i != m->g->members.self ? ordering_demand(m) : NULL;
-    io->is_awaited = io->must != NULL;
 }
 
 /* Members refuse to vote while certificates lag, so an honest leader may then lose its turns. */
@@ -79,7 +59,7 @@ void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
             ret->probe = "signatures";
         m->leads_view = ret->view != 0 && (ret->view - 1) % ret->n == i;
         if (slot != NULL)
-            ordering_observe(m, slot, ret->awaits_switch);
+            ordering_observe(m, slot);
         for (unsigned k = 0; (c = mk_group_conflict_at(g, k, NULL)) != NULL; k++)
             m->has_conflict |= mk_conflict_blame(c, &m->peer) == MK_BLAME_GUILTY;
     }
@@ -125,21 +105,15 @@ void mk_ordering_put_status(json_t *io, const struct mk_ordering *o)
     json_object_set_new(io, "ordering", json_string(o->is_simplex ? "simplex" : "raft"));
     if (o->probe != NULL)
         json_object_set_new(io, "probe", json_string(o->probe));
-    if (!o->is_simplex && !o->awaits_switch)
+    if (!o->is_simplex)
         return;
-    if (o->is_simplex) {
-        mk_json_u64(io, "view", o->view);
-        json_object_set_new(io, "conduct", ordering_conduct_json(o));
-    }
+    mk_json_u64(io, "view", o->view);
+    json_object_set_new(io, "conduct", ordering_conduct_json(o));
     rows = json_array();
     for (const struct mk_ordering_member *m = o->members; m < o->members + o->n; m++) {
         if (m->leads_view)
             json_object_set_new(io, "view_leader", json_id(&m->peer));
-        if (o->is_simplex)
-            json_array_append_new(rows, ordering_turns_json(m));
-        else if (m->is_awaited)
-            json_array_append_new(
-                rows, json_pack("{s:o, s:s}", "peer", json_id(&m->peer), "must", m->must));
+        json_array_append_new(rows, ordering_turns_json(m));
     }
-    json_object_set_new(io, o->is_simplex ? "turns" : "switch_awaits", rows);
+    json_object_set_new(io, "turns", rows);
 }

@@ -10,11 +10,10 @@
 
 struct mk_ordering_member {
     struct mk_peer peer;
-    uint64_t turns, missed, recent, recent_missed;             /* as in struct mk_order_turns */
-    uint64_t leads_view, is_failing, has_conflict, is_awaited; /* 0 or 1, as metrics need them */
-    uint64_t is_slow, is_silent, is_unsigning, floods;         /* likewise */
+    uint64_t turns, missed, recent, recent_missed;     /* as in struct mk_order_turns */
+    uint64_t leads_view, is_failing, has_conflict;     /* 0 or 1, as metrics need them */
+    uint64_t is_slow, is_silent, is_unsigning, floods; /* likewise */
     bool is_linked;
-    const char *must; /* what the switch to Simplex awaits of it; NULL: nothing */
     struct mk_member_health health;
 };
 
@@ -28,8 +27,8 @@ struct mk_ordering {
 };
 
 void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret);
-/** Adds `ordering`, and those of `view`, `view_leader`, `turns`, `conduct`, `probe` and
- * `switch_awaits` that apply. */
+/** Adds `ordering`, and those of `view`, `view_leader`, `turns`, `conduct` and `probe` that apply.
+ */
 void mk_ordering_put_status(json_t *io, const struct mk_ordering *o);
 
 #endif

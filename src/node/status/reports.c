@@ -2,7 +2,6 @@
 #include <internal/reports.h>
 
 #include "group/group.h"
-#include "node/status/blockers.h"
 
 #include <string.h>
 
@@ -183,27 +182,10 @@ static json_t *reports_simplex(const struct mk_reports *r, const struct mk_healt
     return o;
 }
 
-/* Each member is named only by its own answer. Releases without Simplex state no ordering. */
-static json_t *reports_raft(const struct mk_reports *r, const struct mk_health *h)
-{
-    json_t *o = json_pack("{s:s}", "ordering", "raft"), *awaited;
-
-    if (reports_number(json_object_get(r->v[h->best], "trust"), "since") == 0 || h->retired)
-        return o;
-    awaited = json_array();
-    for (size_t i = 0; i < r->n; i++)
-        if (json_object_get(r->v[i], "ordering") == NULL)
-            json_array_append_new(awaited,
-                                  json_pack("{s:o, s:s}", "peer", json_id(&h->members[i].peer),
-                                            "must", r->v[i] != NULL ? "upgrade" : "return"));
-    json_object_set_new(o, "switch_awaits", awaited);
-    json_object_set_new(o, "switch_blockers", mk_reports_blockers(r, h));
-    return o;
-}
-
 json_t *mk_reports_ordering(const struct mk_reports *r, const struct mk_health *h)
 {
     if (h->best < 0 || h->with_log == 0)
         return json_object();
-    return mk_reports_say_simplex(r) ? reports_simplex(r, h) : reports_raft(r, h);
+    return mk_reports_say_simplex(r) ? reports_simplex(r, h)
+                                     : json_pack("{s:s}", "ordering", "raft");
 }

@@ -50,7 +50,6 @@ static const char *const withhold_public[] = {
     ".components.stable_id",
     ".components.stall",
     ".components.surfaces",
-    ".components.switch_awaits",
     ".components.turns",
     ".components.unpinned",
     ".components.view_leader",

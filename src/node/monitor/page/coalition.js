@@ -47,17 +47,16 @@ export function coalition({outline}) {
 
 const VERDICTS = {not_signing: 'does not sign', floods: 'floods the others', silent: 'is silent', slow: 'is slow'};
 
-function conduct(c, {peer, failing, must}) {
+function conduct(c, {peer, failing}) {
   const seen = c.conduct?.find((row) => row.peer === peer && row.linked);
   if (c.conflicting.includes(peer)) return badge('critical', 'signed conflicting statements');
-  if (must) return badge('warning', `must ${must}`);
   if (seen && seen.verdict in VERDICTS) return badge('warning', VERDICTS[seen.verdict]);
   return failing ? badge('warning', 'misses its turns') : NONE;
 }
 
 // On Simplex every member has a row. On Raft only those do that need attention.
 function turns(node, outline, c) {
-  const listed = c.turns ?? c.switch_awaits ?? [];
+  const listed = c.turns ?? [];
   const rows = [...listed, ...c.conflicting.filter((peer) => !listed.some((m) => m.peer === peer)).map((peer) => ({peer}))];
   const share = (part, all) => all ? `${number(part)} of ${number(all)}` : NONE;
   const view = c.view ? `Simplex, view ${number(c.view)}, led by ${hostName(outline, c.view_leader)}` : '';

@@ -50,7 +50,7 @@ export function componentProblems(c) {
     c.members_faulty > 0 && warning(`has ${plural(c.members_faulty, 'member')} not signing or flooding`,
       `See Hosts, and ask the owner to run “coalition doctor”. To replace a host, ${REPLACE}`),
     c.members_slow > 0 && warning(`has ${plural(c.members_slow, 'slow member')}`, 'See Hosts, and ask the owner to check the disk, load and links.'),
-    c.awaits_switch && warning('is still on Raft, where one dishonest leader can stop it', 'See Hosts for who must upgrade or return.'),
+    c.awaits_switch && warning('is still on Raft, where one dishonest leader can stop it', 'If this lasts, run “coalition doctor”.'),
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
     c.warning && !c.members_conflicting && warning(`sees a wrong clock, a copied key or failing ${c.view ? 'views' : 'elections'}`, '“coalition status” names it.'),
