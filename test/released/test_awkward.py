@@ -112,12 +112,17 @@ def added():
 
 
 def removal_confirmed():
-    """a and b have confirmed an order that replaces d with e by force, and c has only asked; the owners finish it"""
+    """a and b have confirmed an order that replaces d with e by force, and c has only asked; the owners are told to finish it, and do"""
     def force(host):
         run('committee', o.file, '--force', '--remove', o.peer['d'], '--add', o.peer['e'], '--key', o.key(host), '--yes', *WAIT)
 
     with owners() as (o, f), ThreadPoolExecutor() as pool:
         o.start('abce')
+        for host in 'ab':
+            until(lambda: '--force' in Path(f'{host}.log').read_text(), 'the warning')
+        nodes = json.loads(run('status', o.file, '--json', '--timeout', 3, status=None).stdout)['nodes']
+        assert {n['peer'] for n in nodes for c in n.get('components', ()) if '--force' in c.get('warning', '')} == {o.peer['a'], o.peer['b']}, nodes
+        assert '--force' in run('doctor', o.file, '--timeout', 3, status=None).stdout
         list(pool.map(force, 'abc'))
         settles(o, f)
 

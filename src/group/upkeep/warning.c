@@ -7,6 +7,7 @@
 #include "group/certificates/results.h"
 #include "group/certificates/stall.h"
 #include "group/core/clocks.h"
+#include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/room.h"
 #include "group/core/wake.h"
@@ -27,6 +28,7 @@ enum warning_kind {
     WARNING_FULL,
     WARNING_ROOM,
     WARNING_DIVERGED,
+    WARNING_REMOVAL,
     WARNING_DISK,
     WARNING_DOUBT,
     WARNING_STEP,
@@ -67,6 +69,22 @@ static bool warning_disk_hangs(const struct mk_group *g, char out[MK_REASON_MAX]
     (void)snprintf(out, MK_REASON_MAX,
                    "the disk of member %.16s has not finished a write for %llu s: check that disk",
                    MK_HEX(mk_net_self(g->net)), (unsigned long long)((now - since) / MK_S));
+    return true;
+}
+
+/* The others see only that it does not sign, and blame it or their leader. */
+static bool warning_removal(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    const struct mk_roster *roster = mk_removals_roster(g);
+
+    if (g->life.state == MK_GROUP_FAILED || !mk_removal_has_ended(g, roster->epoch))
+        return false;
+    (void)snprintf(
+        out, MK_REASON_MAX,
+        "this member has agreed to a forced removal, and signs nothing until that is "
+        "finished: if this lasts, %zu owners run `coalition committee NODE --force --key "
+        "NODE/node.key` together, with the same --remove and --add as before",
+        mk_trust_quorum(mk_trusted_at(g, roster->epoch), roster));
     return true;
 }
 
@@ -142,6 +160,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->diverged.warning);
         return WARNING_DIVERGED;
     }
+    if (warning_removal(g, out))
+        return WARNING_REMOVAL;
     if (warning_disk_hangs(g, out) || g->ordering->warn(g, /* of_disk= */ true, out))
         return WARNING_DISK;
     if (mk_now(g->env) < g->notices.doubt_until_ns) {
@@ -265,6 +285,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_DIVERGED ? "diverged"
            : kind == WARNING_FULL     ? "disk"
            : kind == WARNING_ROOM     ? "room"
+           : kind == WARNING_REMOVAL  ? "member"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
            : kind == WARNING_OUTVOTED ? "answers"

@@ -297,8 +297,7 @@ static void talk_open(struct mk_party *p, struct mk_link *l)
 
 static bool talk_has_news(const struct mk_removal *r)
 {
-    if (r->g->life.state == MK_GROUP_FAILED &&
-        mk_net_protocols(r->g->net).newest >= MK_PROTOCOL_STATEMENTS)
+    if (r->g->life.state == MK_GROUP_FAILED)
         return true; /* the answer may be the switch */
     return r->record.generation != 0 || r->record.decision.some || r->own.paused || r->wish_ns != 0;
 }
