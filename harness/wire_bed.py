@@ -9,6 +9,7 @@ import ctypes
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -114,6 +115,14 @@ class FaultDisk(Tool):
         os.makedirs(folder, exist_ok=True)
         super().__init__(program, folder)
         self.folder = folder
+
+    def fill(self, source):
+        """Copies that folder's contents onto it, durably."""
+        shutil.copytree(source, self.folder, dirs_exist_ok=True)
+        for folder, _, names in os.walk(self.folder, topdown=False):
+            for path in *(os.path.join(folder, name) for name in names), folder:
+                os.fsync(descriptor := os.open(path, os.O_RDONLY))
+                os.close(descriptor)
 
 
 def tmpfs(folder, size):

@@ -50,9 +50,6 @@ void society_keep_open(struct society_node *s)
             k->workspace = ids.organism_id;
         }
     }
-    /* Later revisions expire the same things, so a host that is away must not delay the clock. */
-    mk_hosted_revise_first(s->o.node, &k->board, /* revision= */ 3);
-    mk_hosted_revise_first(s->o.node, &k->workspace, WORKSPACE_MEMBERS_SINCE);
 }
 
 int society_keep_look(const struct society_node *s, struct society_local *ret,

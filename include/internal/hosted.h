@@ -11,7 +11,7 @@ struct mk_hosted {
     const struct mk_roster *roster;
     struct mk_trust trust;
     bool leads;
-    bool replaying; /* after a restart, the state is not yet as new as it was */
+    bool replaying; /* the state is not yet as new as before a restart, or is below the floor */
     bool raised;    /* a roster change has raised the quorum of `trust`; files do not state that */
     bool has_leader;
     uint64_t applied;
@@ -46,9 +46,6 @@ bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
  * MK_ENOTFOUND: it is not on the roster. */
 int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
                      struct mk_bytes command);
-/** MK_EREFUSED with the reason: the member's next module would close a map or stream, and another
- * member may run a release that cannot. */
-int mk_hosted_can_close(struct mk_node *n, const struct mk_id *deployment, struct mk_fault *reterr);
 /** For a caller that repeats a command until the state shows its effect. It does nothing while that
  * member has such a command under way. */
 void mk_hosted_submit_unawaited(struct mk_node *n, const struct mk_id *deployment,
@@ -75,10 +72,5 @@ struct mk_hosted_watch *mk_hosted_watch(struct mk_node *n, const struct mk_id *d
 void mk_hosted_unwatch(struct mk_hosted_watch *w); /* NULL is fine */
 /** Has every gate of the node check its admitted peers again. */
 void mk_hosted_recheck(struct mk_node *n);
-
-/** Makes the member delay its first clock reading while that revision is not in force, so that the
- * time for which the committee was down passes under the new rules (docs/reference/timers.md). Call
- * it before the loop first runs. An unknown deployment is ignored. */
-void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment, uint16_t revision);
 
 #endif

@@ -17,20 +17,17 @@
  *   7  Access: a quorum changes the writers or the operator;
  *      a Propose raises the quorum; an observed commit whose run is skipped becomes a gap;
  *      members state their capacities, and timers and sources wait for room; an evicted session
- *      cannot begin again. A group enters this level only for such a change, for an author's
- *      machine, for a large state, for many sessions, or for Simplex.
- *      So all others can still admit a member of release 0.5.0, or go back to it
+ *      cannot begin again
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
  *      can cancel a signed command; a stored refusal has its cause, and links give that of a close;
- *      commits that no outcome names have a receipt of their own; a revision can close a surface.
- *      A group enters it for the same reasons as level 7, when a node needs that memory, or
- *      when a writer opens a series */
+ *      commits that no outcome names have a receipt of their own; a revision can close a surface */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 
-#define MK_PROTOCOL_OLDEST 1u
+#define MK_PROTOCOL_OLDEST 8u
 #define MK_PROTOCOL_NEWEST 8u
 #define MK_PROTOCOL_FIRST 1u
+#define MK_PROTOCOL_FLOOR 6u          /* no committee serves below it (group/past/migration.h) */
 #define MK_PROTOCOL_SNAPSHOT_LEVEL 2u /* a snapshot states its level */
 #define MK_PROTOCOL_CHECK 2u
 #define MK_PROTOCOL_SESSIONS 2u

@@ -195,9 +195,8 @@ struct mk_machine_ops {
 
     /** The committee may skip an input whose rule does not finish. Only the library sets this. */
     bool skips_inputs;
-    /** The revision that every build with protocol 7 knows, so that no member of an untrusted log
-     * can withhold it. It never changes once that protocol is released. Only the library sets it.
-     */
+    /** The revision that every build with protocol 7 knows, so that no member can withhold it.
+     * No committee serves below it. It never changes, and only the library sets it. */
     uint16_t baseline;
     /** Appends its layouts up to a revision, which members store. Only the library sets this. */
     void (*describe)(const struct mk_machine *m, uint16_t revision, struct mk_buf *out);

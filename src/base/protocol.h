@@ -28,13 +28,6 @@ struct mk_protocols {
 /** Of this build. In a file of its own, so that a test links a program of another age. */
 extern const struct mk_protocols mk_protocols;
 
-/** The highest level that every group of such members enters by itself. */
-static inline uint16_t mk_protocols_automatic(struct mk_protocols p)
-{
-    return p.newest >= MK_PROTOCOL_RAISE && p.newest <= MK_PROTOCOL_NEWEST ? MK_PROTOCOL_RAISE - 1
-                                                                           : p.newest;
-}
-
 static inline bool mk_protocols_meet(struct mk_protocols a, struct mk_protocols b)
 {
     return a.oldest <= b.newest && b.oldest <= a.newest;

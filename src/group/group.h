@@ -124,10 +124,11 @@ struct mk_group_status {
     uint64_t signatures; /* heads that this member signed since it opened */
     uint64_t leased;     /* queries answered under a lease */
     unsigned readers, clients;
-    uint64_t forgot;  /* how often a member had lost what it acknowledged to us, as the leader */
-    uint64_t damages; /* stored bytes that were found to be others than written, since the start */
-    uint64_t mended;  /* how often it was filled again from the others for that */
-    char damage[160]; /* the last: file and place */
+    bool is_migrating; /* its state is below the floor, so it serves nobody */
+    uint64_t forgot;   /* how often a member had lost what it acknowledged to us, as the leader */
+    uint64_t damages;  /* stored bytes that were found to be others than written, since the start */
+    uint64_t mended;   /* how often it was filled again from the others for that */
+    char damage[160];  /* the last: file and place */
     char why[256]; /* what it waits for, in words: "no majority: 2 members refused by clause 1" */
     enum mk_why why_cause; /* not in a glance */
 };
@@ -264,11 +265,6 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 const struct mk_trust *mk_group_trust(const struct mk_group *g);
 /** The epoch from which a roster change has raised that trust's quorum; 0 if none has. */
 uint64_t mk_group_raised(const struct mk_group *g);
-/** Do the members' releases allow that now? MK_EREFUSED, with what to do. */
-int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr);
-/** MK_EREFUSED: a revision or module that this member knows would close a surface, and another
- * member may run a release that serves it. */
-int mk_group_can_close(const struct mk_group *g, struct mk_fault *reterr);
 const struct mk_acl_composition *mk_group_acl(const struct mk_group *g); /* lent */
 struct mk_sighting;
 /** mk_host_sealed() of mosaik/distrust.h. */
@@ -450,8 +446,6 @@ struct mk_id mk_group_lacked_module(const struct mk_group *g);
 /** Has the upgrade to the next revision failed with this program? The cause is static. */
 bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
                              const char **ret_cause);
-/** As mk_hosted_revise_first(). */
-void mk_group_revise_first(struct mk_group *g, uint16_t revision);
 
 /** A state hash over machine, sessions, time and surfaces at `applied` (tests, on demand). */
 struct mk_id mk_group_state_hash(struct mk_group *g);

@@ -14,6 +14,7 @@ mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fet
   'files/upkeep.c', 'files/wire.c', 'files/writer.c')
 mosaik_src += files('member/events.c', 'member/group.c', 'member/invariants.c', 'member/status.c', 'member/stored.c',
   'member/handoff.c', 'member/turn.c')
+mosaik_src += files('past/migration.c')
 mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/catch_up.c', 'raft/censorship.c',
   'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/marks.c',
   'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',

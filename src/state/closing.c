@@ -58,10 +58,3 @@ bool mk_closing_allows(const struct mk_state *s, uint16_t from, uint16_t to)
     return s->is_trial || !mk_revisions_close(s->machine->ops, from, to) ||
            (s->level >= MK_PROTOCOL_CLOSED && !mk_id_is_zero(&s->entropy));
 }
-
-bool mk_closing_is_ahead(const struct mk_state *s)
-{
-    const struct mk_machine *own = mk_machine_innermost(s->machine);
-
-    return mk_revisions_close(s->machine->ops, own->revision, own->ops->revision);
-}

@@ -15,7 +15,5 @@ void mk_closing_follow_revision(struct mk_state *s);
 /** May the innermost machine go from one revision to the other? Not while that would close a
  * surface which a member of an older release serves, or before there is a secret. */
 bool mk_closing_allows(const struct mk_state *s, uint16_t from, uint16_t to);
-/** Does this member know a later revision, or module, that closes a surface? */
-bool mk_closing_is_ahead(const struct mk_state *s);
 
 #endif

@@ -217,6 +217,20 @@ void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_ap
         mk_statements_note_upgrade(s);
 }
 
+uint16_t mk_revision_floor(const struct mk_machine *m)
+{
+    return (uint16_t)mk_min(m->ops->baseline, m->ops->revision);
+}
+
+bool mk_state_is_below_floor(const struct mk_state *s)
+{
+    bool is_below = s->level < MK_PROTOCOL_FLOOR;
+
+    for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner)
+        is_below |= m->revision < mk_revision_floor(m);
+    return is_below && !mk_state_retired(s);
+}
+
 void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
 {
     struct mk_revise v[MK_MACHINE_LAYERS_MAX];

@@ -13,6 +13,12 @@ struct mk_run_note;
 /** The innermost machine, which is the service's own; lent. */
 struct mk_machine *mk_state_own_machine(const struct mk_state *s);
 
+/** The lowest revision of that layer at which a committee serves. */
+uint16_t mk_revision_floor(const struct mk_machine *m);
+/** Is its level below MK_PROTOCOL_FLOOR, or a revision below its floor? A retired state never is,
+ * since it keeps its rules. */
+bool mk_state_is_below_floor(const struct mk_state *s);
+
 /** The entry is refused, and the revision stays, if the run of its `upgrade` is skipped. */
 void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret);
 /** From now on the entries come from a test or a trial, and not from a committee. */

@@ -63,8 +63,3 @@ void mk_series_advance(struct mk_state *s, const struct mk_execute *x, uint64_t 
     series->end_ms = mk_max(series->end_ms, end_ms);
     mk_buf_done(&outcome);
 }
-
-bool mk_state_wants_series(const struct mk_state *s)
-{
-    return s->wants_series;
-}

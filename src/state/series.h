@@ -17,7 +17,5 @@ bool mk_series_is_opening(const struct mk_state *s, const struct mk_execute *x);
                                   const char **ret_why);
 /** After x has run. end_ms is that of a signed command, or 0. */
 void mk_series_advance(struct mk_state *s, const struct mk_execute *x, uint64_t end_ms);
-/** Has a writer tried to open one below MK_PROTOCOL_SERIES? This is not replicated. */
-bool mk_state_wants_series(const struct mk_state *s);
 
 #endif

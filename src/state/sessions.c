@@ -338,11 +338,6 @@ bool mk_sessions_accepts(const struct mk_sessions *s, const struct mk_peer *peer
            sessions_has_room(s->evicted, peer, session, /* parts= */ 0);
 }
 
-bool mk_sessions_is_crowded(const struct mk_sessions *s)
-{
-    return s->table.n > MK_SESSIONS_MAX / 2 || s->bytes > MK_SESSIONS_BYTES_MAX / 2;
-}
-
 /* In small steps, since a session ages only from the step after its use. */
 uint64_t mk_sessions_waits_for(const struct mk_sessions *s, uint64_t now_ms)
 {

@@ -123,8 +123,6 @@ void mk_sessions_trim(struct mk_sessions *s, unsigned level);
 /** For an unsigned command. false: it would begin a session, and the peer has used up its share of
  * the evicted ones. */
 bool mk_sessions_accepts(const struct mk_sessions *s, const struct mk_peer *peer, uint64_t session);
-/** Is half of a limit used? */
-bool mk_sessions_is_crowded(const struct mk_sessions *s);
 /** The next machine time that evicted sessions need in order to expire; UINT64_MAX: none. */
 uint64_t mk_sessions_waits_for(const struct mk_sessions *s, uint64_t now_ms);
 /** Machine time is no longer was_ms: those used while it was are as if used at used_ms. If that

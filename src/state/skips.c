@@ -232,11 +232,6 @@ bool mk_state_skips_inputs(const struct mk_state *s)
     return mk_machine_innermost(s->machine)->ops->skips_inputs;
 }
 
-bool mk_state_skips_observed(const struct mk_state *s)
-{
-    return mk_state_skips_inputs(s) && s->machine->inner != NULL;
-}
-
 bool mk_state_takes_ballots(const struct mk_state *s)
 {
     return s->level >= MK_PROTOCOL_SKIPS && mk_state_skips_inputs(s);

@@ -35,8 +35,6 @@ void mk_run_place_rule(const struct mk_run_place *p, char ret[MK_RULE_NAME_MAX])
 
 /** May this state's machine have runs that are skipped, now or at a later protocol? */
 bool mk_state_skips_inputs(const struct mk_state *s);
-/** May it skip commits that it observes? Such a machine is wrapped by the observer framework. */
-bool mk_state_skips_observed(const struct mk_state *s);
 bool mk_state_takes_ballots(const struct mk_state *s); /* now */
 /** How many inputs this deployment has skipped. */
 uint64_t mk_state_n_skips(const struct mk_state *s);

@@ -313,7 +313,6 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
         mk_buf_put(&s->outcome, first.p, first.n);
         break;
     case MK_SESSION_UNKNOWN:
-        s->wants_series |= x->number == MK_SERIES_NUMBER;
         if (mk_series_has(s, x) && !mk_state_retired(s))
             state_run_unsigned(s, x, ret);
         else if (mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number))
@@ -554,11 +553,6 @@ enum mk_session_verdict mk_state_look(const struct mk_state *s, const struct mk_
                                       struct mk_bytes *ret_outcome)
 {
     return mk_sessions_look(&s->sessions, sender, session, number, ret_outcome);
-}
-
-bool mk_state_may_evict_sessions(const struct mk_state *s)
-{
-    return !mk_state_tolerates_liars(s) && mk_sessions_is_crowded(&s->sessions);
 }
 
 uint64_t mk_state_index(const struct mk_state *s)

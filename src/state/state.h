@@ -108,8 +108,6 @@ uint64_t mk_state_time_ms(const struct mk_state *s);
 uint16_t mk_state_level(const struct mk_state *s); /* the protocol it works at (base/protocol.h) */
 /** The last Advance of a peer of the roster, or 0. */
 uint64_t mk_state_last_ms(const struct mk_state *s, const struct mk_peer *peer);
-/** Could sessions soon be evicted? The group then needs MK_PROTOCOL_EVICTIONS. */
-bool mk_state_may_evict_sessions(const struct mk_state *s);
 uint64_t mk_state_waits_for(const struct mk_state *s); /* machine time; UINT64_MAX: none */
 const struct mk_roster *mk_state_roster(const struct mk_state *s);
 /** The trust that the log has come to, and whether a minority may lie in the present epoch. */

@@ -104,7 +104,6 @@ struct mk_state {
     struct mk_ancestry ancestry;
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
-    bool wants_series; /* see series.h */
     struct mk_writes writes;
     struct mk_id entropy; /* closing.h; zero: it has none */
     struct mk_tally tally;

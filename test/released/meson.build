@@ -2,6 +2,9 @@
 if python_loads_library
   test('released', python, args: [apart, files('test_released.py'), coalition_exe],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi, protocol: 'tap', suite: 'program', timeout: 600)
+  test('released_migration', python, args: [apart, files('test_migration.py'), coalition_exe, fault_disk],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800,
+       is_parallel: false)
 endif
 if sanitizer == 'none' # they compile and load the libraries without sanitizers
   foreach name : ['22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0', 'awkward']

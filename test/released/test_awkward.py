@@ -262,12 +262,9 @@ def retention():
 
 
 def retention_trust():
-    """two of three such hosts warn, archive, and let no time pass before the third is back"""
-    with opened(20 * DAY) as f, hosting('team', 'carol', whole=False) as said:
-        until(lambda: 'a host is older or away' in said(), 'the warning')
-        until(lambda: any('A result' in path.read_text() for path in Path('team/archive/tasks').iterdir()), 'the archive')
-        with hosting('dave'):
-            check_nothing_is_lost(f)
+    """two of three such hosts do the same without the third"""
+    with opened(20 * DAY) as f, hosting('team', 'carol', whole=False):
+        check_nothing_is_lost(f)
 
 
 main('awkward', *both_trusts(lagging), *both_trusts(tail), *both_trusts(lost), added, *both_trusts(replaced), removal_confirmed,

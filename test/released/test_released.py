@@ -6,55 +6,63 @@
 The archives name their ports, so run it through harness/apart.py.
 """
 import contextlib
-import functools
 import json
 import re
-import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / 'python/tests'))
 import coalition
-from coalition import Surface, codec, id_of
+from board_bed import ARCHIVES, BELOW_FLOOR, FLOOR, NEWS, SURFACES, Board, unpacked
 from committee import Thread
-from live_bed import FILE, Up, agree, ask, checked, run, unharmed
+from live_bed import FILE, PROGRAM, Up, agree, ask, checked, run, unharmed
 from tap import PATIENCE, play, until
 
-ARCHIVES = sorted(path for path in Path(__file__).parent.glob('*.tar.gz') if re.match(r'[0-9a-f]+\.', path.name))
 EXAMPLES = ROOT / 'examples'
 CARDS = 4
 # What `coalition replay run` of the released build prints: each hash covers a surface's history.
 COMMITS = {'ecab3b9': {'cards': 'eb9d6ac3acd9ae42a613cf392c13e597469f28d422262fe0759a508440686a60',
                        'EUR/USD': 'be50085500b9059d377d8b713f18599094b7224a28c89a4b707dc5d8f7d81502'}}
-BOARD = {'stable_id': id_of('released.board'), 'deployment': id_of('released.board 1'), 'content': id_of('released.board content')}
-SURFACES = STOCK, STEPS, TAGS, LEADER, GENESIS, JOBS, NEWS = (
-    Surface('map', 'stock', codec.U64, codec.STR), Surface('vec', 'steps', codec.STR), Surface('set', 'tags', codec.STR),
-    Surface('cell', 'leader', codec.STR), Surface('once', 'genesis', codec.STR), Surface('queue', 'jobs', codec.STR, codec.STR),
-    Surface('stream', 'news', codec.STR))
 
 
 @contextlib.contextmanager
-def serving_board(folder):
-    """Gives a client's bond."""
-    keys = [bytes.fromhex(key) for key in json.loads((folder / 'board/keys.json').read_text())]
-    members = [f'{coalition.peer_of(key)}@127.0.0.1:{27821 + i}' for i, key in enumerate(keys)]
-
-    def join(member):
-        member.add_component('board', members=members, surfaces=SURFACES, found=False, **BOARD)
-
+def running(stored, numbers):
     with contextlib.ExitStack() as stack:
-        for i, key in enumerate(keys):
-            stack.callback(Thread({'key': key, 'dir': f'{folder}/board/m{i}', 'listen': members[i].split('@')[1], 'components': True}, join).stop)
-        yield stack.enter_context(coalition.Agent()).bind('board', members=members, **BOARD).wait(PATIENCE)
+        for i in numbers:
+            stack.callback(Thread(stored.options(i), stored.join).stop)
+        yield
 
 
 def board(folder):
-    """board/ has what its reader saw, and takes a transaction and a lease"""
+    """with a host absent, board/ has what its reader saw, and takes a transaction and a lease; the next start is at the floor"""
+    stored, is_old = Board(folder), folder.name in BELOW_FLOOR
+
+    def status(i):
+        return until(lambda: stored.status(PROGRAM, i), 'a status')
+
+    def await_snapshot(i):
+        until(lambda: not is_old or status(i)['snapshot'] > before['last'], 'its snapshot')
+
+    with running(stored, [0]):
+        before = status(0)
+        assert not is_old or (before['protocol'] < FLOOR and before.get('migrating', False) == (before['applied'] > 0)), before
+        with running(stored, [1]):
+            serves(folder, stored)
+            await_snapshot(0)
+            with running(stored, [2]):
+                until(lambda: status(2)['protocol'] == status(0)['protocol'] >= 8, 'the absent host to follow')
+                await_snapshot(2)
+    with running(stored, [0]):  # alone, it has only what its snapshot holds
+        after = status(0)
+    assert not is_old or after['snapshot'] == after['applied'] > before['last'], after
+    assert 'migrating' not in after and (after['protocol'] >= FLOOR or after['applied'] == 0), after
+
+
+def serves(folder, stored):
     seen = json.loads((folder / 'seen.json').read_text())
-    with serving_board(folder) as bond:
+    with stored.bond(PATIENCE) as bond:
         copies = stock, steps, tags, leader, genesis, jobs = [shape(bond, surface, timeout=PATIENCE) for shape, surface in zip(
             (coalition.Map, coalition.Vec, coalition.Set, coalition.Cell, coalition.Once, coalition.PriorityQueue), SURFACES)]
         assert coalition.read(stock, 'item 9') == coalition.Entry(81, 302, 0)
@@ -136,18 +144,6 @@ def states_trust(folder):
         until(lambda: doctor() == (1, {'liars'}), 'doctor to fail for the trust alone')
         Path(up.file).write_text(Path(up.file).read_text().replace('[atlas]\n', '[atlas]\ntrust = "all"\n'))
         until(lambda: doctor() == (0, set()), 'doctor to succeed')
-
-
-def unpacked(archive, case):
-    """The case, on a fresh copy of the archive without stored/."""
-    @functools.wraps(case)
-    def on_a_copy():
-        with tempfile.TemporaryDirectory(prefix='coalition-released-') as parent:
-            (folder := Path(parent, archive.name.removesuffix('.tar.gz'))).mkdir()
-            subprocess.run(['tar', '--no-same-owner', '--anchored', '--exclude=./stored', '-xzf', archive, '-C', folder], check=True)
-            case(folder)
-    on_a_copy.__doc__ = f'{archive.name}: {case.__doc__}'
-    return on_a_copy
 
 
 CASES = [unpacked(archive, case) for archive in ARCHIVES for case in (board, run_goes_on)]

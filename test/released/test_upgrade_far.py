@@ -52,14 +52,14 @@ def upgrade():
     old = built()
     with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
         u = Upgrade(wan, old)
-        before = max(u.levels())
+        before = json.loads(u.must(PROGRAM, 'status', '--json'))['nodes'][0]['components'][0]['members'][0]['protocol']
         for host in sorted('ab', key=u.committee.peer.get):  # as the roster has them
             u.replace(host)
             for leader in 'c', host:
                 u.committee.lead(leader)
                 u.write()
             u.must(PROGRAM, 'committee', '--check', '--key', u.committee.key)
-            assert u.levels() == [before] * 3
+            assert max(u.levels()) <= before  # which the last release knows
         u.replace('c')
         newest = json.loads(u.must(PROGRAM, 'status', '--json'))['nodes'][0]['newest_protocol']
         until(lambda: u.levels() == [newest] * 3, 'the newest protocol')

@@ -97,6 +97,7 @@ class Hosts:
         return [json.loads(self.script('new', 'status', '--node', host, '--json', *WAIT))['nodes'][0] for host in HOSTS if host in self.processes]
 
     def levels(self):
+        """The last release reports its level as `optional_protocol`."""
         return {(c['component'], c['ordering'], c['epoch'], c.get('optional_protocol', c['protocol']))
                 for node in self.nodes() for c in node['components']}
 

@@ -7,8 +7,6 @@ The committee is `raft` of awkward.tar.gz. A client writes throughout. A step of
 """
 import contextlib
 import itertools
-import os
-import shutil
 import sys
 import tempfile
 import threading
@@ -22,7 +20,7 @@ from owners_bed import WAIT, Owners
 from tap import Missing, note, play, skip_all, until
 from wire_bed import FaultDisk, isolate
 
-HOSTS, SIMPLEX_LEVEL = 'abcd', 7
+HOSTS = 'abcd'
 SYNC_US = 40000  # long enough to cut the power between two
 
 
@@ -33,7 +31,7 @@ def committee() -> Iterator[tuple[StoredOwners, dict[str, FaultDisk]]]:
         for host in HOSTS:
             stored = (state := Path(folder, host, 'state')).rename(Path(folder, host, 'stored'))
             disks[host] = stack.enter_context(contextlib.closing(FaultDisk(sys.argv[2], str(state))))
-            copy_durably(stored, state)
+            disks[host].fill(stored)
         stack.callback(o.end)
         try:
             yield o, disks
@@ -42,18 +40,6 @@ def committee() -> Iterator[tuple[StoredOwners, dict[str, FaultDisk]]]:
                 for line in log.read_text().splitlines()[-12:]:
                     note(f'{log.stem}: {line}')
             raise
-
-
-def copy_durably(source: Path, target: Path) -> None:
-    if source.is_dir():
-        target.mkdir(exist_ok=True)
-        for path in source.iterdir():
-            copy_durably(path, target / path.name)
-    else:
-        target.write_bytes(source.read_bytes())
-    shutil.copymode(source, target)
-    os.fsync(descriptor := os.open(target, os.O_RDONLY))
-    os.close(descriptor)
 
 
 class Writer(threading.Thread):
@@ -110,13 +96,13 @@ def await_simplex(o: Owners) -> None:
 def cut_at(step: int, on_all: bool) -> bool:
     """False: the switch had ended by then."""
     with committee() as (o, disks), contextlib.ExitStack() as stack:
-        o.start('abc')  # the switch waits for the last host
+        o.start('abc')  # the switch waits a while for the last host
         stack.enter_context(writing(o))
         leader = until(lambda: next((host for host in 'abc' if status(o, host)['state'] == 'leading'), None), 'a leader')
         for disk in disks.values():
             disk.tell(f'set sync delay={SYNC_US}')
         o.start('d')
-        until(lambda: any(status(o, leader).get('optional_protocol') == SIMPLEX_LEVEL for _ in range(200)), 'the switch to begin')
+        until(lambda: any(x['step'] == 'proposed' for _ in range(200) for x in status(o, leader)['course']), 'the switch to begin')
         last = disks[leader].facts('show')['sync'] + step
         until(lambda: any(disks[leader].facts('show')['sync'] >= last for _ in range(100000)), 'that step')
         has_ended = any(x['step'] == 'certified' for x in status(o, leader)['course'])

@@ -23,7 +23,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 scenarios = {}
 foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'comeback', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'ended', 'enrolment', 'erasure', 'file_holders', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
+                'ended', 'enrolment', 'erasure', 'file_holders', 'files', 'floor', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retention', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   scenarios += {'scenario_' + name:

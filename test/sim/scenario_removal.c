@@ -15,9 +15,8 @@
 
 #define FOUR 0xfu
 /* A Level counts only if it is the next one, so these members must know none after their own. */
-#define UNKNOWN_LEVEL (mk_protocols_automatic(mk_protocols) + 1)
-#define UNKNOWING \
-    .old = world_uses_simplex() ? 0 : ~0u, .old_protocol = mk_protocols_automatic(mk_protocols)
+#define UNKNOWN_LEVEL MK_PROTOCOL_STATEMENTS
+#define UNKNOWING .old = world_uses_simplex() ? 0 : ~0u, .old_protocol = MK_PROTOCOL_STATEMENTS - 1
 #define CRASH_SEEDS 2u
 #define SPARE 4u
 

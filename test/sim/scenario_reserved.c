@@ -121,9 +121,8 @@ static void test_any_member_may_come_late(void **state)
             world_crash(c->w, late);
         accept_release(c, FOUR & ~(1u << late));
         works(c, "1");
-        assert_int_equal(level_of(c), k >= 4 && world_uses_simplex()
-                                          ? MK_PROTOCOL_NEWEST
-                                          : mk_protocols_automatic(mk_protocols));
+        assert_int_equal(level_of(c),
+                         k >= 4 && world_uses_simplex() ? MK_PROTOCOL_NEWEST : mk_protocols.newest);
         assert_true(cluster_write_many(c, 50));
         c->o.unfounded = true;
         accept_release(c, 1u << late);
@@ -252,7 +251,7 @@ static void test_a_late_member_after_a_roster_change(void **state)
     (void)state;
     accept_release(c, 0x17);
     works(c, "1");
-    assert_int_equal(level_of(c), mk_protocols_automatic(mk_protocols));
+    assert_int_equal(level_of(c), mk_protocols.newest);
     assert_int_equal(cluster_propose(c, 0x1f), 0);
     assert_true(cluster_until_state(c, 4, MK_GROUP_FOLLOWING, PATIENCE_MS));
     accept_release(c, 0x08);

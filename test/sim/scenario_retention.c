@@ -101,29 +101,6 @@ static void test_a_host_of_the_right_size_keeps_all(void **state)
     many_maps_end(&b);
 }
 
-/* Their number is in the hashes that an older member seals. */
-static void test_nothing_is_trimmed_beside_an_older_member(void **state)
-{
-    struct many_maps b;
-
-    (void)state;
-    many_maps_start(&b, (struct cluster_options){.seed = 4,
-                                                 .n = 4,
-                                                 .trust = MK_TRUST_MAJORITY,
-                                                 .old = 1U << 3,
-                                                 .old_protocol = MK_PROTOCOL_TRIMMING - 1});
-    many_maps_set_budget(&b, 0, 8 * MIB);
-    rewrite(&b, 4, 6);
-    assert_true(history_of(&b, 0) > 22 * MIB);
-
-    b.c->old = 0;
-    world_kill(b.c->w, 3);
-    world_restart(b.c->w, 3);
-    (void)many_maps_run(&b, NULL, 10000);
-    assert_true(history_of(&b, 0) < 21 * MIB);
-    many_maps_end(&b);
-}
-
 static bool put_soon(struct many_maps *b, unsigned count)
 {
     for (unsigned attempt = 0; attempt < 10; attempt++) {
@@ -224,7 +201,6 @@ int main(void)
         cmocka_unit_test(test_a_member_trims_while_it_catches_up),
         cmocka_unit_test(test_one_map_keeps_its_retention_under_any_budget),
         cmocka_unit_test(test_a_host_of_the_right_size_keeps_all),
-        cmocka_unit_test(test_nothing_is_trimmed_beside_an_older_member),
         cmocka_unit_test(test_a_large_input_fits_again_after_deleting),
         cmocka_unit_test(test_commits_do_not_fill_a_disk_for_good),
         cmocka_unit_test(test_seeded_mixes_stay_in_memory_and_can_write_again),

@@ -333,92 +333,6 @@ static void test_a_leaving_host_forwards_no_command(void **state)
     cluster_free(t.c);
 }
 
-/* The committee was upgraded, all but member 2. */
-static void open_with_older_member(struct closed *t, uint64_t seed, enum mk_trust_rule trust)
-{
-    closed_open(t, (struct cluster_options){.seed = seed,
-                                            .spares = 2,
-                                            .trust = trust,
-                                            .old = 0x04,
-                                            .old_protocol = MK_PROTOCOL_UNLISTED - 1});
-    world_run(t->c->w, 2000);
-    assert_int_equal(mk_group_level(leader_of(t->c)), MK_PROTOCOL_UNLISTED - 1);
-}
-
-static void test_an_older_member_is_named(void **state)
-{
-    struct cluster_owner owner = {.i = 0, .leaving = 0x04, .joining = 0x08};
-    struct closed t;
-
-    (void)state;
-    open_with_older_member(&t, 8, MK_TRUST_MAJORITY);
-    assert_int_equal(propose(&t, 0x0b, 0x03), MK_EREFUSED);
-    assert_non_null(strstr(t.why.text, "runs an older release: upgrade it first"));
-    assert_int_equal(cluster_owner_ask(t.c, &owner, MK_REMOVAL_ASK), MK_EREFUSED);
-    assert_non_null(strstr(owner.note.text, "needs protocol 6"));
-    /* It is never upgraded, because its host dies. */
-    world_crash(t.c->w, 2);
-    world_run(t.c->w, 10000);
-    assert_int_equal(propose(&t, 0x0f, 0x03), MK_EREFUSED);
-    change_to(t.c, 0x0b);
-    all_have(t.c, "2");
-    cluster_free(t.c);
-}
-
-/* Adds member 3 as a leader of release 0.3.0 would, which checks nothing before it logs a change.
- */
-static void seat_for_the_operator(struct closed *t)
-{
-    struct mk_peer_signature signature;
-    struct mk_logged e = {mk_logged_Propose, .u.propose.signatures = {&signature, 1}};
-    struct cluster *c = t->c;
-    struct mk_buf m = {0};
-
-    e.u.propose.roster =
-        (struct mk_roster){c->deployment, 2, mk_roster_id(&c->roster), {c->peers, 4}};
-    mk_proposal_message(&m, &e.u.propose.roster);
-    signature.peer = t->operator_.peer;
-    mk_sign(&t->operator_, mk_buf_bytes(&m), &signature.signature);
-    mk_buf_done(&m);
-    c->proposed = 0x0f;
-    c->proposed_epoch = 2;
-    mk_level_propose(leader_of(c), &e);
-    world_run(c->w, 20000);
-    assert_true(cluster_in_roster(c, 3));
-}
-
-static void test_an_older_leader_cannot_seat_for_the_operator(void **state)
-{
-    struct closed t;
-
-    (void)state;
-    open_with_older_member(&t, 9, MK_TRUST_ALL);
-    seat_for_the_operator(&t);
-    assert_string_equal(cluster_value(t.c, 3, "a"), "");
-    cluster_free(t.c);
-}
-
-/* Replacing it by another unlisted peer needs the protocol that would admit it first. */
-static void test_the_operators_peer_is_not_admitted_by_its_replacement(void **state)
-{
-    struct closed t;
-
-    (void)state;
-    open_with_older_member(&t, 11, MK_TRUST_ALL);
-    seat_for_the_operator(&t);
-    t.c->old = 0;
-    reboot(t.c, 0x04);
-    world_run(t.c->w, 10000);
-    assert_int_equal(propose(&t, 0x17, 0x07), 0);
-    world_run(t.c->w, 20000);
-    assert_int_equal(mk_group_level(leader_of(t.c)), MK_PROTOCOL_UNLISTED - 1);
-    assert_string_equal(cluster_value(t.c, 3, "a"), "");
-    change_to(t.c, 0x07);
-    change_to(t.c, 0x17);
-    all_have(t.c, "2");
-    cluster_free(t.c);
-}
-
 static void test_owners_seat_a_peer_without_a_leader(void **state)
 {
     struct closed t;
@@ -447,9 +361,6 @@ int main(void)
         cmocka_unit_test(test_a_restart_does_not_bring_a_removed_host_back),
         cmocka_unit_test(test_a_removed_host_cannot_keep_its_slot),
         cmocka_unit_test(test_a_leaving_host_forwards_no_command),
-        RAFT_ONLY(test_an_older_member_is_named),
-        cmocka_unit_test(test_an_older_leader_cannot_seat_for_the_operator),
-        RAFT_ONLY(test_the_operators_peer_is_not_admitted_by_its_replacement),
         cmocka_unit_test(test_owners_seat_a_peer_without_a_leader),
     };
 

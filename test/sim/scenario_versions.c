@@ -25,7 +25,7 @@ static bool all_at_newest(void *arg)
 
     for (unsigned i = 0; i < c->n; i++)
         if (cluster_group(c, i) == NULL ||
-            mk_group_level(cluster_group(c, i)) != mk_protocols_automatic(mk_protocols))
+            mk_group_level(cluster_group(c, i)) != mk_protocols.newest)
             return false;
     return true;
 }
@@ -330,7 +330,7 @@ static void test_an_old_newcomer_is_no_peer(void **state)
     (void)state;
     assert_true(cluster_until_ready(c, 10000));
     world_run(c->w, 3000);
-    assert_int_equal(mk_group_level(cluster_group(c, 0)), mk_protocols_automatic(mk_protocols));
+    assert_int_equal(mk_group_level(cluster_group(c, 0)), mk_protocols.newest);
     assert_int_equal(cluster_propose(c, 0xe), MK_EREFUSED);
     c->old = 0;
     world_crash(c->w, 3);

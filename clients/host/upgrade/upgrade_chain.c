@@ -96,14 +96,9 @@ static void chain_vote(struct upgrade_round *r, const struct upgrade_offer *next
     const struct coa_code_module *approved = coa_code_map_approval(&r->map, r->site->self);
     const bool runs =
         next != NULL && m->running.n > n && mk_id_eq(&m->running.v[n], &next->terms.module);
-    struct mk_fault why;
 
     if (!runs && approved != NULL) {
         chain_submit(r, NULL);
-    } else if (runs && approved == NULL &&
-               mk_hosted_can_close(r->site->node, &m->deployment, &why) != 0) {
-        r->busy = true;
-        chain_note(r, m->running, MK_PROPOSAL_OPEN, why.text);
     } else if (runs && (approved == NULL || !coa_code_module_eq(approved, &m->chain[n]))) {
         chain_submit(r, &m->chain[n]);
         chain_note(r, m->running, MK_PROPOSAL_READY,

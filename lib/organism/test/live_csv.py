@@ -16,7 +16,6 @@ from pathlib import Path
 
 import program
 from frame import PATIENCE, PROGRAM, facts, main, refused, run, until, write
-from live_bed import nodes
 from service_bed import Running, organism
 
 from coalition import Agent, MosaikError
@@ -219,16 +218,12 @@ def defaults(folder: str) -> None:
         program.use_program(PROGRAM)
 
 
-def earlier_protocol(folder: str) -> None:
-    """a built-in service, whose committee keeps to an earlier protocol, enters that of series"""
-    def protocols() -> set[int]:
-        return {c.get('optional_protocol', c['protocol']) for n in nodes(up) for c in n['components'] if c['component'] == 'atlas'}
+def built_in(folder: str) -> None:
+    """a built-in service takes rows too"""
     with program.Up(folder) as up:
         peer = facts('key', 'new', os.path.join(folder, 'a.key'))['peer']
         rows = write(folder, 'forged.csv', f'member,operator,version,signature\n{peer},{peer},1,{"0" * 128}\n')
-        until(lambda: protocols() == {6}, 'protocol 6')
         assert facts('call', up.dir, 'atlas', 'set-operator', '--csv', rows, '--key', up.key, *WAIT, status=1)['refused'] == 1
-        until(lambda: protocols() == {8}, 'protocol 8')
 
 
 def cpu_s(up: Running) -> float:
@@ -259,4 +254,4 @@ def million(folder: str) -> None:
 
 
 main(*([million] if 'million' in sys.argv[2:] else
-       [round_trip, mistakes, defaults, earlier_protocol, default_trust, majority_trust, guards]))
+       [round_trip, mistakes, defaults, built_in, default_trust, majority_trust, guards]))

@@ -645,25 +645,6 @@ static void test_the_operator_reads_a_closed_journal_only_if_it_is_named(void **
     }
 }
 
-static void test_a_committee_with_an_older_member_does_not_close_a_map(void **state)
-{
-    for (unsigned majority = 0; majority < 2; majority++) {
-        begin(majority, /* closes= */ true, MK_PROTOCOL_CLOSED - 1);
-        bed.revision = 1;
-        restart(8);
-        bed.o.protocol = 0;
-        restart(7);
-        world_run(bed.w, 20000);
-        assert_int_equal(mk_state_machine(bed_group(0)->st)->revision, 0);
-        bed_assert(look_up(LATER, MK_BYTES("", 1)) == 0);
-        assert_int_equal(mk_group_can_close(bed_group(0), NULL), MK_EREFUSED);
-        restart(8);
-        bed_assert(world_run_until(bed.w, is_revised, NULL, world_time(bed.w) + BED_MS));
-        bed_assert(look_up(LATER, MK_BYTES("", 1)) == MK_EREFUSED);
-        (void)end(state);
-    }
-}
-
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -673,7 +654,6 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(test_a_named_auditor_reads_the_whole_history, end),
         cmocka_unit_test_teardown(test_the_operator_reads_a_closed_journal_only_if_it_is_named,
                                   end),
-        cmocka_unit_test_teardown(test_a_committee_with_an_older_member_does_not_close_a_map, end),
     };
 
     if (argc > 1)

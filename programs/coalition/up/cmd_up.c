@@ -178,7 +178,7 @@ static bool up_is_retired(struct up *u, const struct part *p, struct mk_bond *bo
 
 static bool up_has_newest_rules(const struct health_member *m)
 {
-    return m->status == NULL ||
+    return m->status == NULL || m->said->is_marked ||
            (m->said->protocol >= m->status->newest_protocol && !m->said->awaits_revision);
 }
 

@@ -1,7 +1,6 @@
 /* access.c - see access.h. */
 #include "group/admin/access.h"
 
-#include "group/admin/admin.h"
 #include "group/core/admission.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -14,7 +13,7 @@ static int access_need_current(const struct mk_group *g, struct mk_fault *reterr
     if (!g->order.is_open || !mk_order_is(g, MK_ORDER_CAUGHT_UP) ||
         mk_state_founding(g->st) == NULL)
         return mk_fault(reterr, MK_ENOTLEADER, "this host has not caught up with its committee");
-    return 0;
+    return mk_group_check_serves(g, reterr);
 }
 
 int mk_group_access(const struct mk_group *g, struct mk_access_view *ret, struct mk_arena *arena,
@@ -41,23 +40,18 @@ int mk_group_check_access(const struct mk_group *g, const struct mk_access_chang
 
     if (rv == 0)
         rv = mk_access_check(g->st, c, reterr);
-    if (rv == MK_ENOTSUP && mk_group_may(g, MK_SNAPSHOT) &&
-        mk_level_can_enter(g, MK_PROTOCOL_ACCESS, "this change", reterr) == 0)
-        return 0;
-    return rv;
+    /* The leader enters the level that the change needs: that of 0.7.0 when it gets the change. */
+    return rv == MK_ENOTSUP && mk_group_may(g, MK_SNAPSHOT) ? 0 : rv;
 }
 
 int mk_group_change_access(struct mk_group *g, const struct mk_signed_access *x,
                            struct mk_fault *reterr)
 {
-    const struct mk_logged level = {mk_logged_Level, .u.level = {MK_PROTOCOL_ACCESS}};
     const int rv = mk_group_check_access(g, &x->change, reterr);
 
     if (rv != 0)
         return rv;
     if (!mk_access_is_signed(g->st, x))
         return mk_fault(reterr, MK_ESIGNATURE, "a quorum of the present members must sign it");
-    if (mk_access_check(g->st, &x->change, NULL) == MK_ENOTSUP)
-        (void)mk_order_submit(g, &level, NULL);
     return mk_order_submit(g, &(struct mk_logged){mk_logged_Access, .u.access = *x}, reterr);
 }

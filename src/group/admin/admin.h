@@ -14,9 +14,6 @@ uint64_t mk_level_deadline(const struct mk_group *g);
  * code that refuses it, with both numbers. */
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
                         char detail[MK_REASON_MAX]);
-/** Could the group enter that optional level now? MK_EREFUSED says who holds `purpose` back. */
-int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *purpose,
-                       struct mk_fault *reterr);
 /** Is it of the roster, or still of the configuration? Then it is given the log. */
 bool mk_level_takes_part(const struct mk_member *m);
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);
@@ -39,9 +36,6 @@ void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk
 bool mk_revise_due(const struct mk_group *g);
 /** The same, or do all linked members say that they know one? */
 bool mk_revise_is_expected(const struct mk_group *g);
-/** Must this member's first clock reading wait for a revision? And mk_time_deadline() with that. */
-bool mk_revise_holds_time(struct mk_group *g);
-uint64_t mk_revise_time_deadline(const struct mk_group *g);
 void mk_revise_propose(struct mk_group *g);
 /** A Revise entry was applied or refused. */
 void mk_revise_applied(struct mk_group *g);

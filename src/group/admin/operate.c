@@ -7,11 +7,13 @@
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/roster/unlisted.h"
 #include "state/carry.h"
 #include "state/retirement.h"
 
 #include <internal/carry.h>
+#include <internal/cleanup.h>
 #include <string.h>
 
 bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal *p)
@@ -22,8 +24,10 @@ bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal 
 int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr)
 {
     const struct mk_logged e = {mk_logged_Propose, .u.propose = *p};
-    int rv = mk_proposal_check(g->st, p, reterr);
+    int rv;
 
+    MK_TRY(mk_group_check_serves(g, reterr));
+    rv = mk_proposal_check(g->st, p, reterr);
     if (rv != 0)
         return mk_prepare_is_cancel(g, p) ? mk_order_submit(g, &e, reterr) : rv;
     /* An untrusted log would only begin a new epoch, which is for forced changes. */
@@ -31,29 +35,20 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
         return mk_fault(reterr, MK_EREFUSED,
                         "roster: the committee has its trust since epoch %llu, and that is final",
                         (unsigned long long)mk_state_trust(g->st)->since);
-    rv = mk_unlisted_check_proposal(g, p, reterr);
-    /* A follower checks too, since a leader of an earlier release would refuse it silently. */
-    if (rv == 0 && mk_state_would_raise(g->st, mk_proposal_takes(g->st, p)))
-        rv = mk_group_can_raise(g, reterr);
-    if (rv != 0)
-        return rv;
+    MK_TRY(mk_unlisted_check_proposal(g, p, reterr));
     return mk_order_submit(g, &e, reterr);
 }
 
 int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr)
 {
-    int rv = mk_retire_check(g->st, r, reterr);
+    int rv;
 
+    MK_TRY(mk_group_check_serves(g, reterr));
+    rv = mk_retire_check(g->st, r, reterr);
     if (rv == MK_EREFUSED && mk_state_founding(g->st) == NULL)
         return MK_ENOTLEADER; /* the caller asks again */
     if (rv != 0)
         return rv;
-    /* Below the level the log takes it for an ordinary marker, as earlier releases do. */
-    if (mk_carry_is_marker(&r->marker) && mk_state_level(g->st) < MK_PROTOCOL_CARRY)
-        return mk_fault(reterr, MK_ENOTSUP,
-                        "retire: the group works at protocol %u, and keeping the state needs %u; "
-                        "upgrade and start every member first",
-                        mk_state_level(g->st), MK_PROTOCOL_CARRY);
     return mk_order_submit(g, &(struct mk_logged){mk_logged_Retire, .u.retire = *r}, reterr);
 }
 

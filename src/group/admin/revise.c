@@ -1,8 +1,8 @@
 /* revise.c - raising the revision of a group's machine (docs/reference/revisions.md).
  *
- * After its hello each member says which revisions its build knows. Once the group works at
- * protocol 4, and every member is linked and knows the next revision, the leader proposes it. So
- * nothing is switched by hand, and a member that is away or not upgraded holds the rules back.
+ * After its hello each member says which revisions its build knows. Once every member is linked
+ * and knows the next revision, the leader proposes it. So nothing is switched by hand, and a member
+ * that is away or not upgraded holds the rules back, except those up to the machine's baseline.
  *
  * A member that meets a later revision in its log or in a snapshot stops and says both numbers.
  *
@@ -11,7 +11,6 @@
  * failed. As leader it then waits while only some members run that code, so that one which was
  * restarted early does not start the next attempt in the middle of a rolling upgrade. */
 #include "group/admin/admin.h"
-#include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
@@ -167,8 +166,8 @@ static uint16_t revise_common(const struct mk_group *g, const struct mk_machine 
         common--;
     if (mk_state_log_is_untrusted(g->st)) {
         /* The state takes a founder for absent until its first clock reading. */
-        common =
-            (uint16_t)mk_min(common, mk_max(revise_known_to_linked(g, x, layer), x->ops->baseline));
+        common = (uint16_t)mk_min(
+            common, mk_max(revise_known_to_linked(g, x, layer), mk_revision_floor(x)));
         return (uint16_t)mk_min(common, mk_state_common_revision(g->st, mk_str_of(x->ops->name)));
     }
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -177,7 +176,7 @@ static uint16_t revise_common(const struct mk_group *g, const struct mk_machine 
         if (i != g->members.self && mk_level_takes_part(m))
             common = m->up ? (uint16_t)mk_min(common, m->revisions[layer]) : 0;
     }
-    return common;
+    return (uint16_t)mk_max(common, mk_revision_floor(x));
 }
 
 bool mk_revise_due(const struct mk_group *g)
@@ -214,65 +213,4 @@ void mk_revise_propose(struct mk_group *g)
             (void)mk_order_submit(g, &e, NULL);
         }
     }
-}
-
-/* --- the revision before the time ---------------------------------------------------------------
- *
- * The first clock readings after an outage move machine time over all of it, and the rules in force
- * decide what that expires. So a member may delay its first reading. The delay is bounded: a
- * committee with a member that is older, or never returns, goes on by its old rules. */
-
-/* The longer the outage, the more would expire: a night gives half a minute, a week the most. */
-#define OUTAGE_PARTS 1000u
-#define SHORTEST_MS 3000u
-#define LONGEST_MS 600000u
-
-void mk_group_revise_first(struct mk_group *g, uint16_t revision)
-{
-    g->revise.awaited = revision;
-    g->revise.holds_time = true;
-}
-
-static bool revise_meets_older_build(const struct mk_group *g)
-{
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (i != g->members.self && mk_level_takes_part(m) && m->up &&
-            m->newest < mk_net_protocols(g->net).newest)
-            return true;
-    }
-    return false;
-}
-
-static uint64_t revise_hold_ns(const struct mk_group *g)
-{
-    const struct mk_machine *m = mk_state_own_machine(g->st);
-    uint64_t ms;
-
-    if (!g->revise.holds_time || g->revise.held_since_ns == 0 ||
-        m->revision >= mk_min(m->ops->revision, g->revise.awaited))
-        return 0;
-    if (mk_revise_due(g))
-        ms = LONGEST_MS; /* only the commit is missing, however slow the disk is */
-    else if (revise_meets_older_build(g))
-        ms = SHORTEST_MS;
-    else
-        ms = mk_sub_sat(mk_wall_ms(g->env), mk_state_time_ms(g->st)) / OUTAGE_PARTS;
-    return g->revise.held_since_ns + mk_min(mk_max(ms, SHORTEST_MS), LONGEST_MS) * MK_MS;
-}
-
-bool mk_revise_holds_time(struct mk_group *g)
-{
-    if (!g->revise.holds_time || mk_time_deadline(g) == UINT64_MAX)
-        return false; /* no reading could be proposed */
-    if (g->revise.held_since_ns == 0)
-        g->revise.held_since_ns = mk_now(g->env);
-    g->revise.holds_time = revise_hold_ns(g) > mk_now(g->env);
-    return g->revise.holds_time;
-}
-
-uint64_t mk_revise_time_deadline(const struct mk_group *g)
-{
-    return mk_max(mk_time_deadline(g), revise_hold_ns(g));
 }

@@ -126,15 +126,6 @@ static bool admission_is_behind(const struct mk_group *g)
     return mk_rosters_epoch(g) > g->reseat.roster.epoch;
 }
 
-/* Below the level, a leader of an older release may have put an unlisted peer on the roster by the
- * operator's key alone. A member that is behind cannot know the level. It relies on the certified
- * roster until it has caught up, and then checks again. */
-static bool admission_roster_counts(const struct mk_group *g, const struct mk_peer *peer)
-{
-    return mk_state_level(g->st) >= MK_PROTOCOL_UNLISTED || admission_is_behind(g) ||
-           mk_roster_has(&g->plan.roster, peer);
-}
-
 /* Raft may need a former member's vote until its id is removed, so it counts as long as it has a
  * slot (roster/slots.c). */
 static bool admission_takes_part(const struct mk_group *g, const struct mk_peer *peer)
@@ -143,15 +134,14 @@ static bool admission_takes_part(const struct mk_group *g, const struct mk_peer 
 
     if (mk_unlisted_is_proposed(g, peer))
         return true;
-    return m != NULL && admission_roster_counts(g, peer) &&
-           (mk_rosters_ever_had(g, peer) || (m->remembered && admission_is_behind(g)));
+    return m != NULL && (mk_rosters_ever_had(g, peer) || (m->remembered && admission_is_behind(g)));
 }
 
 static bool admission_is_member(const struct mk_group *g, const struct mk_peer *peer,
                                 enum mk_scope scope)
 {
     if (mk_roster_has(mk_rosters_newest(g), peer))
-        return admission_roster_counts(g, peer);
+        return true;
     return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);
 }
 

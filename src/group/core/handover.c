@@ -2,7 +2,10 @@
 #include "group/core/handover.h"
 
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "state/access.h"
+
+#include <internal/cleanup.h>
 
 #include <string.h>
 
@@ -12,12 +15,10 @@ _Static_assert(MK_HANDOVERS_MAX + MK_ACCESS_OPERATORS_MAX <= UINT8_MAX, "the cou
 
 int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct mk_fault *reterr)
 {
-    int rv = mk_state_founding(g->st) != NULL
-                 ? mk_handover_check(g->st, h, reterr)
-                 : mk_fault(reterr, MK_ENOTLEADER, "this member has not applied the founding yet");
-
-    if (rv != 0)
-        return rv;
+    if (mk_state_founding(g->st) == NULL)
+        return mk_fault(reterr, MK_ENOTLEADER, "this member has not applied the founding yet");
+    MK_TRY(mk_group_check_serves(g, reterr));
+    MK_TRY(mk_handover_check(g->st, h, reterr));
     if (g->operate.ignores_operator)
         return mk_fault(reterr, MK_EREFUSED, "handover: the committee has no operator any more");
     return mk_order_submit(g, &(struct mk_logged){mk_logged_Handover, .u.handover = *h}, reterr);

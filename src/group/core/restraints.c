@@ -4,6 +4,7 @@
 #include "base/planted.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "state/revision.h"
 #include "state/runs.h"
 #include "state/skips.h"
 #include "state/slices.h"
@@ -53,6 +54,12 @@ static bool restraints_applying(const struct mk_group *g)
 static bool restraints_replaying(const struct mk_group *g)
 {
     return mk_state_index(g->st) < g->recorded.until || g->recorded.stops;
+}
+
+/* A member without any entry has no state yet, and says so in its own words. */
+static bool restraints_migrating(const struct mk_group *g)
+{
+    return mk_state_is_below_floor(g->st) && mk_state_index(g->st) > 0;
 }
 
 static bool restraints_in_doubt(const struct mk_group *g)
@@ -133,6 +140,11 @@ bool mk_group_may(const struct mk_group *g, enum mk_action action)
         if ((restraints_table[i].forbids & action) != 0 && restraints_table[i].holds(g))
             return false;
     return true;
+}
+
+int mk_group_check_serves(const struct mk_group *g, struct mk_fault *reterr)
+{
+    return mk_group_may(g, MK_SERVE) ? 0 : mk_fault(reterr, MK_ENOTLEADER, MK_MIGRATING);
 }
 
 bool mk_group_is(const struct mk_group *g, enum mk_restraint reason)

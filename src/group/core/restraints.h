@@ -29,6 +29,7 @@ enum mk_action {
     MK_RELY = 1 << 10,      /* assume that no applied input will be skipped */
     MK_DELETE_FILES = 1 << 11, /* take the state's list of files for the present one */
     MK_INSPECT = 1 << 12,      /* query the state, or base a step on its contents */
+    MK_SERVE = 1 << 13,        /* take requests or readers, run a driver, or propose a time */
 };
 
 /* Each row is a reason for restraint, its test in restraints.c, and the actions that it forbids. */
@@ -39,6 +40,8 @@ enum mk_action {
                           MK_RELY | MK_DELETE_FILES | MK_INSPECT) \
     /* A replay has not reached the result that this member recorded, or contradicts it. */ \
     X(REPLAYING, replaying, MK_REPORT | MK_ENDORSE | MK_SEAL | MK_SIGN_CHANGE | MK_SNAPSHOT) \
+    /* Its state is below the floor, where old rules only replay (past/migration.h). */ \
+    X(MIGRATING, migrating, MK_SERVE) \
     /* It has abandoned a run, or a vote on skipping one is not final (skips/doubts.h). */ \
     X(IN_DOUBT, in_doubt, MK_ANSWER | MK_ANSWER_HELD | MK_REPORT | MK_ENDORSE | MK_SNAPSHOT | \
                           MK_CHECKPOINT | MK_RELY | MK_DELETE_FILES) \
@@ -67,8 +70,12 @@ enum mk_action {
 #define MK_RESTRAINT_NAME(name, test, forbids) MK_RESTRAINT_##name,
 enum mk_restraint { MK_RESTRAINTS(MK_RESTRAINT_NAME) };
 
+#define MK_MIGRATING "migrating: the stored state is being brought to the present rules"
+
 /** true: no reason that holds now forbids it. */
 bool mk_group_may(const struct mk_group *g, enum mk_action action);
+/** For an operator's request. MK_ENOTLEADER, so that it is made again, unless it may MK_SERVE. */
+[[nodiscard]] int mk_group_check_serves(const struct mk_group *g, struct mk_fault *reterr);
 /** For the code that ends or explains one reason. Others ask mk_group_may(). */
 bool mk_group_is(const struct mk_group *g, enum mk_restraint reason);
 

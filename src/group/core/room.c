@@ -2,6 +2,7 @@
 #include "group/core/room.h"
 
 #include "collections/trim.h"
+#include "group/core/restraints.h"
 #include "group/core/wake.h"
 
 #include <inttypes.h>
@@ -152,6 +153,10 @@ bool mk_group_has_withdrawn(const struct mk_group *g, char out[MK_REASON_MAX])
 
 bool mk_group_refuses_readers(const struct mk_group *g, char out[MK_REASON_MAX])
 {
+    if (!mk_group_may(g, MK_SERVE)) {
+        (void)snprintf(out, MK_REASON_MAX, MK_MIGRATING);
+        return true;
+    }
     return g->reseat.roster.peers.n > 1 && mk_group_has_withdrawn(g, out);
 }
 

@@ -31,7 +31,8 @@ bool mk_full_disk_explain(const struct mk_group *g, char out[MK_REASON_MAX]);
 /** Has it left the other members and its clients, for this or for lack of memory (headroom.h)? Then
  * out says why. */
 bool mk_group_has_withdrawn(const struct mk_group *g, char out[MK_REASON_MAX]);
-/** Does it also send readers to the others? A sole member keeps serving what it has. */
+/** Does it send readers away, for that or since it is migrating? A sole member keeps serving what
+ * it has. */
 bool mk_group_refuses_readers(const struct mk_group *g, char out[MK_REASON_MAX]);
 /** The disk refused a snapshot of at least that many bytes: sets when to try the next one. */
 void mk_full_disk_back_off(struct mk_group *g, struct mk_backoff *b, uint64_t bytes);

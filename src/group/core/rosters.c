@@ -151,8 +151,7 @@ bool mk_unlisted_is_proposed(const struct mk_group *g, const struct mk_peer *pee
 {
     const struct mk_roster *next = g->order.next_roster;
 
-    return next != NULL && mk_roster_has(next, peer) &&
-           mk_state_level(g->st) >= MK_PROTOCOL_UNLISTED;
+    return next != NULL && mk_roster_has(next, peer);
 }
 
 void mk_group_note_continued(struct mk_group *g)

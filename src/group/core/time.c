@@ -27,6 +27,7 @@
 #include "group/core/distance.h"
 #include "group/core/order.h"
 #include "group/core/present.h"
+#include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "state/readings.h"
 #include "state/writes.h"
@@ -186,7 +187,8 @@ bool mk_time_blocks_writes(struct mk_group *g)
            now >= g->time.lagging_ns + mk_members_patience_ns(g, LAG_LASTS_MS, LAG_TRIPS);
 }
 
-/* Could our logged reading make machine time jump, and could we withdraw it? */
+/* Could our logged reading make machine time jump, and could we withdraw it? A retired
+ * deployment may have kept a level without corrections. */
 static bool time_may_correct(const struct mk_group *g)
 {
     return mk_state_level(g->st) >= MK_PROTOCOL_LIVENESS &&
@@ -246,7 +248,7 @@ static uint64_t time_due_ns(struct mk_group *g)
 static bool time_may_propose(struct mk_group *g)
 {
     return mk_state_founding(g->st) != NULL && mk_order_is(g, MK_ORDER_READY) &&
-           !mk_consent_holds_time(g);
+           mk_group_may(g, MK_SERVE) && !mk_consent_holds_time(g);
 }
 
 void mk_time_turn(struct mk_group *g)

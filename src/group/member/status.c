@@ -6,6 +6,7 @@
 #include "group/certificates/stall.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/core/room.h"
 #include "group/member/member.h"
 #include "group/member/replaying.h"
@@ -265,8 +266,9 @@ static enum mk_why status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256,
                  "no quorum seals the log, so writes wait: start the members that are down, or "
                  "remove the one that is at fault");
-    else
-        (void)mk_results_block(g, out);
+    else if (!mk_results_block(g, out) && !mk_group_may(g, MK_SERVE))
+        snprintf(out, 256, MK_MIGRATING "%s",
+                 mk_order_is(g, MK_ORDER_TAKES_DUE) ? "" : "; if this lasts, upgrade the leader");
     return MK_WHY_OTHER;
 }
 
@@ -306,6 +308,7 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     ret->generation = mk_removal_generation(g);
     ret->removable =
         g->life.state == MK_GROUP_FAILED && g->removals.possible && !mk_life_has_given_up(g);
+    ret->is_migrating = mk_group_is(g, MK_RESTRAINT_MIGRATING);
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
     ret->damages = g->notices.n_damages;

@@ -26,6 +26,7 @@
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/member/member.h"
+#include "group/past/migration.h"
 #include "group/recovery/mend.h"
 #include "group/recovery/restored.h"
 #include "group/replication/replication.h"
@@ -75,7 +76,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
 
     if (mk_group_may(g, MK_SUBMIT)) {
         at = mk_min(at, mk_level_deadline(g));
-        at = mk_min(at, mk_revise_time_deadline(g));
+        at = mk_min(at, mk_time_deadline(g));
     }
     at = mk_min(at, mk_present_deadline(g));
     at = mk_min(at, mk_purge_deadline(g));
@@ -129,7 +130,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_snap_stalled(g);
     mk_snap_give_old(g);
     mk_present_turn(g);
-    if (mk_group_may(g, MK_SUBMIT) && !mk_revise_holds_time(g))
+    if (mk_group_may(g, MK_SUBMIT))
         mk_time_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_COMMITS);
     if (g->life.state == MK_GROUP_FAILED)
@@ -137,6 +138,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
+    mk_migration_turn(g);
     mk_pending_turn(g);
     is_whole = mk_group_may(g, MK_INSPECT);
     if (is_whole) {
@@ -251,12 +253,10 @@ static bool turn_run_short(struct mk_group *g)
     g->ordering->run(g, MK_ORDER_TURN_COMMITS);
     if (g->life.state != MK_GROUP_FAILED && mk_state_index(g->st) < g->order.committed) {
         const uint64_t awaited_ms = mk_state_waits_for(g->st);
-        const bool might_evict = mk_state_may_evict_sessions(g->st);
 
         mk_apply_turn(g);
         MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
-        if (!mk_group_may(g, MK_INSPECT) || mk_state_waits_for(g->st) < awaited_ms ||
-            mk_state_may_evict_sessions(g->st) != might_evict)
+        if (!mk_group_may(g, MK_INSPECT) || mk_state_waits_for(g->st) < awaited_ms)
             mk_group_wake(g);
     }
     if (g->wake.full)

@@ -38,12 +38,9 @@ struct mk_code_in_force_part {
     uint64_t lead_until_ns; /* while it hands over the lead before it stops; or 0 */
 };
 
-/** A pending revision: its failed upgrade, and the delay of this member's first clock reading. */
+/** A pending revision. */
 struct mk_revise_part {
     uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
-    bool holds_time;
-    uint16_t awaited;       /* the revision for which it does */
-    uint64_t held_since_ns; /* when it could first have proposed a reading */
 };
 
 #endif

@@ -12,6 +12,7 @@
 #include "group/parts/core.h"
 #include "group/parts/member.h"
 #include "group/parts/order.h"
+#include "group/parts/past.h"
 #include "group/parts/raft.h"
 #include "group/parts/recovery.h"
 #include "group/parts/replication.h"
@@ -204,6 +205,7 @@ struct mk_group {
     struct mk_apply_part apply;
     struct mk_stating_part stating;
     struct mk_level_part level;
+    struct mk_migration_part migration;
     struct mk_operate_part operate;
     struct mk_placement_part placement;
     struct mk_pending_part pending;

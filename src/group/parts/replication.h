@@ -7,7 +7,7 @@
 struct mk_tracing;
 
 /** Progress of applying.
- * Also used by snapshots, raft, member, simplex. */
+ * Also used by snapshots, past, raft, member, simplex. */
 struct mk_apply_part {
     unsigned waited;   /* turns that it has left to consensus */
     bool yielded;      /* its slice is used up; the timer of the next loop turn ends this */

@@ -42,11 +42,9 @@ struct mk_capacity_part {
     bool is_owed;
 };
 
-/** Freeing retained commits.
- * Also used by admin. */
+/** Freeing retained commits. */
 struct mk_retention_part {
     uint64_t refusals; /* mk_state_room_refusals(), when it last looked */
-    bool wants_level;  /* the node needs their memory, which takes MK_PROTOCOL_TRIMMING */
 };
 
 /** Coming back after leaving for lack of room. */

@@ -8,6 +8,7 @@
 #include "group/certificates/seals.h"
 #include "group/core/order.h"
 #include "group/core/present.h"
+#include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
 #include "group/requests/pending.h"
@@ -80,8 +81,8 @@ static unsigned batch_gather(struct mk_group *g, struct mk_blob **blobs)
     }
     /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
      * queued ahead of them, so a new committee never refuses a command that its members know. */
-    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g) || mk_settle_holds(g) ||
-        batch_lacks_time(g, blobs, n))
+    if (mk_state_founding(g->st) == NULL || !mk_group_may(g, MK_SERVE) || mk_seals_stalled(g) ||
+        mk_settle_holds(g) || batch_lacks_time(g, blobs, n))
         return n;
     return n + mk_pending_take(g, blobs + n, BATCH_ENTRIES - n);
 }

@@ -7,6 +7,7 @@
 #include "group/core/core.h"
 #include "group/core/handover.h"
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/raft/leader_checks.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
@@ -24,7 +25,7 @@ static void inputs_reading(struct mk_member *m, const struct mk_logged *e)
 {
     const uint64_t now = mk_now(m->g->env);
 
-    if (!mk_peer_eq(&e->u.advance.peer, &m->peer) ||
+    if (!mk_peer_eq(&e->u.advance.peer, &m->peer) || !mk_group_may(m->g, MK_SERVE) ||
         (m->advance_ns != 0 && now < m->advance_ns + INPUTS_READING_GAP_NS))
         return;
     m->advance_ns = now;

@@ -10,7 +10,6 @@
  *            --> Propose and the new peers' Seats, in one batch
  *
  * Until the last step the change is only in the leader's memory, and the committee works as before.
- * It needs no new entry or message, so it works while an absent member holds the protocol back.
  *
  * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
  * is then dropped, and voters.c removes its learners. A requester that still waits asks again. */
@@ -25,6 +24,7 @@
 #include "group/raft/frozen/removal.h"
 #include "group/roster/roster.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/cause.h>
 
 #include <string.h>
@@ -107,17 +107,13 @@ static int prepare_check(struct mk_group *g, const struct mk_roster *next, enum 
                          uint64_t index, struct mk_fault *reterr)
 {
     struct mk_trust trust = *mk_state_trust(g->st);
-    int rv;
 
-    if (mk_state_would_raise(g->st, takes)) {
+    if (mk_state_would_raise(g->st, takes))
         trust.rule = MK_TRUST_TWO_THIRDS;
-        rv = mk_group_can_raise(g, reterr);
-    } else {
-        rv = mk_rejoin_check_signers(g, next, takes, reterr);
-    }
-    if (rv == 0)
-        rv = prepare_check_quorum(g, &trust, &g->reseat.roster, index, reterr);
-    return rv != 0 ? rv : prepare_check_quorum(g, &trust, next, index, reterr);
+    else
+        MK_TRY(mk_rejoin_check_signers(g, next, takes, reterr));
+    MK_TRY(prepare_check_quorum(g, &trust, &g->reseat.roster, index, reterr));
+    return prepare_check_quorum(g, &trust, next, index, reterr);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -218,17 +214,13 @@ static bool prepare_switches(const struct mk_group *g, const struct mk_prepared 
 }
 
 /* A link outlives its peer for some seconds, and says nothing about the peer's disk. Storing a new
- * entry shows both. A repeated Level changes nothing, in every build. For a raise of the quorum or
- * a switch, the same entry brings the level that it needs. */
+ * entry shows both. A repeated Level changes nothing. */
 static void prepare_probe(struct mk_group *g, struct mk_prepared *x)
 {
-    const uint16_t level = mk_state_would_raise(g->st, x->takes) || prepare_switches(g, x)
-                               ? MK_PROTOCOL_RAISE
-                               : mk_state_level(g->st);
-
     x->probe = mk_consensus_last(g->drive.raft) + 1;
     x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
-    mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {level}});
+    mk_level_propose(
+        g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {mk_state_level(g->st)}});
 }
 
 /* New peers come only under trust = "all", so their seats need no signatures. */
@@ -247,7 +239,7 @@ static void prepare_log_switch(struct mk_group *g, const struct mk_prepared *x,
 static void prepare_log(struct mk_group *g, struct mk_prepared *x, const struct newcomers *all)
 {
     MK_ASSERT(mk_group_leads(g) && mk_state_draft(g->st) == NULL);
-    if (prepare_switches(g, x) && mk_state_level(g->st) >= MK_PROTOCOL_STATEMENTS) {
+    if (prepare_switches(g, x)) {
         prepare_log_switch(g, x, all);
     } else {
         mk_level_propose(g,

@@ -1,12 +1,11 @@
 /* switching.c - Raft's part in the switch to Simplex (spec/simplex.md, "The switch").
  *
- *   all members know Simplex --> the leader prepares a change to the same peers (prepare.c)
+ *   the level allows Simplex --> the leader prepares a change to the same peers (prepare.c)
  *   --> Reconfigure is applied, as the last entry --> it is sealed --> its snapshot is stored
  *   --> each member signs the change (roster/epoch.c) --> member/handoff.c
  *
- * Raft keeps running until then, only to bring that entry to the others. Once no host can be an
- * older one, a quorum is enough, and the followers replace a leader that does not get there. */
-#include "group/admin/admin.h"
+ * Raft keeps running until then, only to bring that entry to the others. A quorum is enough, and
+ * the followers replace a leader that does not get there. */
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
@@ -29,20 +28,18 @@
 
 bool mk_switching_is_possible(const struct mk_group *g)
 {
-    return mk_state_can_switch(g->st) &&
-           mk_level_can_enter(g, MK_PROTOCOL_STATEMENTS, "Simplex", NULL) == 0;
+    return mk_state_can_switch(g->st) && mk_state_level(g->st) >= MK_PROTOCOL_STATEMENTS;
 }
 
-/* Neither the state nor a host that may be older stands in the way. Every member can see that. A
- * change that is in the log is no excuse, since it is the leader's to finish. */
+/* Nothing in the state stands in the way. Every member can see that. A change that is in the log is
+ * no excuse, and nor is the level, since both are the leader's to finish. */
 static bool switching_is_open(const struct mk_group *g)
 {
     if (!mk_state_tolerates_liars(g->st))
         return false;
-    if (mk_state_draft(g->st) != NULL)
-        return mk_level_can_enter(g, MK_PROTOCOL_STATEMENTS, "Simplex", NULL) == 0;
-    return mk_switching_is_possible(g) && !mk_headroom_stops_growth(g->st) &&
-           mk_group_may(g, MK_SNAPSHOT);
+    return mk_state_draft(g->st) != NULL ||
+           (mk_state_can_switch(g->st) && !mk_headroom_stops_growth(g->st) &&
+            mk_group_may(g, MK_SNAPSHOT));
 }
 
 /* Interruptions do not start it anew, or a liar would only have to reconnect now and then. */
@@ -86,7 +83,8 @@ static bool switching_has_waited_enough(const struct mk_group *g)
 static bool switching_is_due(const struct mk_group *g)
 {
     return g->switching.seen_ns != 0 && mk_group_leads(g) && g->prepare.change == NULL &&
-           mk_snap_check_can_seal(g) && (switching_all_vote(g) || switching_has_waited_enough(g));
+           mk_switching_is_possible(g) && mk_group_may(g, MK_SERVE) && mk_snap_check_can_seal(g) &&
+           (switching_all_vote(g) || switching_has_waited_enough(g));
 }
 
 bool mk_switching_is_late(const struct mk_group *g)

@@ -28,6 +28,7 @@
 #include "group/core/room.h"
 #include "group/core/slice.h"
 #include "group/core/wake.h"
+#include "group/past/migration.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
 #include "group/requests/polled.h"
@@ -150,6 +151,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
 
     MK_ASSERT_RULE(index == mk_state_index(g->st) + 1 && index <= g->order.committed);
     mk_heads_settle(g);
+    mk_migration_applying(g);
     mk_snap_applied(g, e->bytes.n);
     mk_headroom_applied(g, e->bytes.n);
     MK_ORDER_NOTIFY(g, MK_ORDER_APPLYING, .n = index);

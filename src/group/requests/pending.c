@@ -5,7 +5,7 @@
  *      \--else--> submitted (core/order.h) --applied--> answers; told why every 100 ms until then
  *
  * A client's command for an author's rule first waits for its turn (throttle.h). All wait while
- * a stopped module is being replaced (consent.h).
+ * a stopped module is being replaced (consent.h), and below the floor (past/migration.h).
  *
  * One that the ordering may have lost is submitted again: the session makes a second commit
  * impossible.
@@ -363,7 +363,7 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
         return;
     mk_list_del(&p->input.queue);
     p->input.where = MK_INPUT_WAITS;
-    if (p->is_signed && pending_hold(g, p))
+    if (!mk_group_may(g, MK_SERVE) || (p->is_signed && pending_hold(g, p)))
         return;
     p->input.kind = p->is_signed ? mk_logged_Write : mk_logged_Execute;
     rv = mk_throttle_admit(g, p, &why);
@@ -582,7 +582,8 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
     struct mk_fault held;
 
     if (p->is_signed && p->input.where == MK_INPUT_WAITS && mk_order_is(g, MK_ORDER_AVAILABLE) &&
-        !mk_list_empty(&p->waiters) && mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
+        mk_group_may(g, MK_SERVE) && !mk_list_empty(&p->waiters) &&
+        mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
         why = &held;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT && !w->is_copy)

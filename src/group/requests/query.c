@@ -231,6 +231,8 @@ static void query_index(struct mk_group *g, const struct mk_query *q, struct mk_
 /* A state in doubt will probably be undone, so it is not worth a run. */
 bool mk_query_must_wait(const struct mk_group *g)
 {
+    if (!mk_group_may(g, MK_SERVE))
+        return true;
     return mk_group_withholds(g) && (!mk_group_may(g, MK_INSPECT) || !mk_group_may_show(g, 0) ||
                                      g->query.held_bytes >= QUERY_HELD_BYTES);
 }
@@ -393,8 +395,9 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
         read = MK_READ_LINEAR; /* nothing is applied yet, and the log may be outdated */
     at_once =
-        read == MK_READ_WEAK && ((mk_pacing_hooks(g) == NULL && mk_group_may(g, MK_INSPECT)) ||
-                                 g->life.state == MK_GROUP_DAMAGED);
+        read == MK_READ_WEAK &&
+        ((mk_pacing_hooks(g) == NULL && mk_group_may(g, MK_INSPECT) && mk_group_may(g, MK_SERVE)) ||
+         g->life.state == MK_GROUP_DAMAGED);
     if (at_once || g->query.n >= QUERIES_MAX) {
         if (g->life.state == MK_GROUP_DAMAGED)
             mk_outcome_put_tagged(&b, MK_ENOTLEADER, g->notices.damage, MK_TAG_OF(NONE));

@@ -1,6 +1,7 @@
 /* carry_status.c - whether a blank member could take over its predecessor's state, and what it
  * waits for. The marker cannot be undone, so `coalition rotate` asks for this before it. */
 #include "group/core/core.h"
+#include "group/core/restraints.h"
 #include "group/roster/carry.h"
 #include "group/roster/carry_int.h"
 #include "state/adoption.h"
@@ -105,8 +106,8 @@ static bool carry_status_is_ready(const struct mk_carrying *x, char why[256])
                  "%.180s; to replace this release, remove its folder and restart the node", lack);
         return false;
     }
-    if (lack == NULL && mk_state_level(old->st) < MK_PROTOCOL_CARRY)
-        lack = "the old committee works at an earlier protocol: upgrade and start every member";
+    if (lack == NULL && mk_group_is(old, MK_RESTRAINT_MIGRATING))
+        lack = "the old committee is migrating: start a quorum of its members";
     if (lack == NULL && !mk_carry_fits(x, /* spare= */ true, &memory))
         lack = memory.text;
     if (lack == NULL && !x->p.has_room)

@@ -4,6 +4,7 @@
 #include "base/protocol.h"
 #include "collections/trim.h"
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
@@ -172,7 +173,7 @@ static enum mk_headroom_vote headroom_wanted_vote(const struct mk_group *g)
 static bool headroom_owes_vote(const struct mk_group *g)
 {
     return (g->capacity.is_owed || headroom_wanted_vote(g) != headroom_own_vote(g)) &&
-           g->headroom.submit.impl == NULL && mk_state_level(g->st) >= MK_PROTOCOL_ROOM &&
+           g->headroom.submit.impl == NULL && mk_group_may(g, MK_SERVE) &&
            !mk_state_retired(g->st) && mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) &&
            mk_order_is(g, MK_ORDER_AVAILABLE) && !mk_store_is_blocked(g->store) &&
            !g->headroom.has_left;

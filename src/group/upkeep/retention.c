@@ -11,8 +11,6 @@
 #include "state/room.h"
 
 #define RETENTION_FLOOR_PART 32U /* of the memory or disk, so that readers keep up */
-#define RETENTION_WORTH_LEVEL \
-    (256U << 10) /* bytes for which a group leaves older releases behind */
 
 #define RETENTION_HELD_LEAST (64U << 20) /* for read transactions, however small the data is */
 #define RETENTION_HELD_PART 8U           /* of a budget that the data has used up */
@@ -103,15 +101,11 @@ static void retention_end_transactions(struct mk_group *g, struct retention_surv
 static void retention_count(struct mk_group *g, struct retention_survey *io)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
-    const uint64_t held = mk_surfaces_history_memory(s);
 
     io->dropped += mk_surfaces_dropped_memory(s);
     if (s->trims) {
         mk_surfaces_list_histories(s, &io->sizes);
-        io->held += held;
-    } else if (held > RETENTION_WORTH_LEVEL && !g->retention.wants_level) {
-        g->retention.wants_level = true;
-        mk_group_wake(g);
+        io->held += mk_surfaces_history_memory(s);
     }
 }
 

@@ -5,6 +5,7 @@
  * without their callback, since their memory went with it. */
 #include "group/core/order.h"
 #include "group/core/distance.h"
+#include "group/core/restraints.h"
 #include "node/node.h"
 #include "node/notes.h"
 
@@ -296,7 +297,7 @@ static void driver_notice(struct mk_task *t)
 void mk_driver_changed(struct mk_host *h)
 {
     if (h->driver != NULL && h->driver->ops->changed != NULL &&
-        (h->group == NULL || !mk_group_withholds(h->group)))
+        (h->group == NULL || (!mk_group_withholds(h->group) && mk_group_may(h->group, MK_SERVE))))
         h->driver->ops->changed(h->driver);
 }
 

@@ -173,7 +173,7 @@ bool mk_host_leads(const struct mk_host *h)
     if (h->mirror != NULL)
         return false;
     mk_group_glance(h->group, &st);
-    return st.state == MK_GROUP_LEADING;
+    return st.state == MK_GROUP_LEADING && !st.is_migrating;
 }
 
 bool mk_host_founded(const struct mk_host *h)
@@ -183,7 +183,7 @@ bool mk_host_founded(const struct mk_host *h)
     if (h->mirror != NULL)
         return h->mirror->replica != NULL && mk_replica_age_ms(h->mirror->replica) != UINT64_MAX;
     mk_group_glance(h->group, &st);
-    return st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING;
+    return (st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING) && !st.is_migrating;
 }
 
 struct mk_network *mk_host_network(const struct mk_host *h)

@@ -21,15 +21,19 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
     const struct mk_host *h = mk_node_host_of(n, deployment);
     struct mk_group_status st;
 
-    if (h == NULL || !(mk_host_founded(h) || mk_standby_is_current(h->group)))
+    if (h == NULL)
         return false;
+    /* A member below the floor counts, since it must find its hosts and can be recovered. */
     mk_group_glance(h->group, &st);
+    if (st.state != MK_GROUP_LEADING && st.state != MK_GROUP_FOLLOWING &&
+        !mk_standby_is_current(h->group))
+        return false;
     *ret = (struct mk_hosted){h->machine,
                               mk_host_surfaces(h),
                               mk_group_roster(h->group),
                               *mk_group_trust(h->group),
                               mk_host_leads(h),
-                              mk_group_is_replaying(h->group),
+                              st.is_migrating || mk_group_is_replaying(h->group),
                               mk_group_raised(h->group) != 0,
                               st.has_leader,
                               st.applied,
@@ -112,14 +116,6 @@ bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
     return h != NULL && mk_host_founded(h) &&
            mk_decode(ret, &mk_retirement_marker_type, mk_group_marker(h->group, &over), NULL,
                      NULL) == 0;
-}
-
-void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment, uint16_t revision)
-{
-    const struct mk_host *h = mk_node_host_of(n, deployment);
-
-    if (h != NULL)
-        mk_group_revise_first(h->group, revision);
 }
 
 bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
@@ -266,11 +262,4 @@ void mk_hosted_recheck(struct mk_node *n)
         if (m->replica != NULL)
             mk_replica_rejudge(m->replica);
     }
-}
-
-int mk_hosted_can_close(struct mk_node *n, const struct mk_id *deployment, struct mk_fault *reterr)
-{
-    const struct mk_host *h = mk_node_host_of(n, deployment);
-
-    return h != NULL ? mk_group_can_close(h->group, reterr) : 0;
 }

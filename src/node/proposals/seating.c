@@ -195,9 +195,6 @@ int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
     if (c.trust.rule != MK_TRUST_MAJORITY)
         return mk_fault(reterr, MK_EREFUSED, "the committee lacks trust = \"majority\"");
     rv = r != NULL ? mk_seating_check_consent(n, &c, r, reterr) : 0;
-    /* A raise that cannot be made must not hold up the change of hosts that would allow it. */
-    if (rv == 0)
-        rv = mk_group_can_raise(mk_node_host_of(n, deployment)->group, reterr);
     if (rv != 0)
         return rv;
     next =

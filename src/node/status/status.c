@@ -340,16 +340,6 @@ static void status_put_erasure(json_t *io, const struct mk_host *h)
                                       st.set_aside));
 }
 
-/* Scripts wait until `protocol` equals the node's `newest_protocol`, so it never exceeds that. */
-static void status_put_protocol(json_t *o, const struct mk_host *h)
-{
-    const uint16_t level = mk_group_level(h->group), usual = mk_protocols_automatic(mk_protocols);
-
-    mk_json_u64(o, "protocol", mk_min(level, usual));
-    if (level > usual)
-        mk_json_u64(o, "optional_protocol", level);
-}
-
 static json_t *status_component_of(const struct mk_host *h)
 {
     const enum mk_disk_room room = mk_full_disk_room(h->group);
@@ -386,7 +376,9 @@ static json_t *status_component_of(const struct mk_host *h)
     mk_json_u64(o, "forgot", st.forgot);
     json_object_set_new(o, "damage", json_string(st.damage));
     mk_json_u64(o, "time_ms", st.time_ms);
-    status_put_protocol(o, h);
+    mk_json_u64(o, "protocol", mk_group_level(h->group));
+    if (st.is_migrating)
+        json_object_set_new(o, "migrating", json_true());
     json_object_set_new(o, "revisions", status_revisions_of(h));
     json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "check", status_check_of(h));
@@ -506,7 +498,7 @@ static json_t *status_of_node(struct mk_node *n)
                                       "restarts", n->restarts));
     mk_json_u64(o, "oldest_protocol", mk_net_protocols(n->network->net).oldest);
     /* Scripts wait until a committee's `protocol` has reached it. */
-    mk_json_u64(o, "newest_protocol", mk_protocols_automatic(mk_net_protocols(n->network->net)));
+    mk_json_u64(o, "newest_protocol", mk_net_protocols(n->network->net).newest);
     json_object_set_new(o, "damaged",
                         n->aside.n > 0 ? json_stringn((const char *)n->aside.p, n->aside.n)
                                        : json_null());
