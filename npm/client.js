@@ -291,8 +291,7 @@ export class Client {
   /** @param {object} request @param {{title: string, answer: Type, isCommand: boolean}} call @param {Timeout} options @returns {Promise<CallAnswer>} */
   async #call(request, call, options) {
     const {id, result, error} = await this.#send(request, options);
-    const {value, warning, deployment, ...vouching} = result ?? error;
-    if (warning) this.#warn(`the answer to ${call.title} is one member's word: ${warning}. The option \`certified\` refuses such an answer.`);
+    const {value, deployment, ...vouching} = result ?? error;
     if (call.isCommand && !error) this.#key.noteWrite();
     // Released programs expect that a query's answer is never `verified`.
     if (!error) return noteAnswer({value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching}, deployment);

@@ -38,7 +38,7 @@ export interface Organism { role: string; about?: string; calls: Call[]; surface
 /** `verified` is true only for a command's certified answer. Use `certified`, which covers queries too. */
 export interface Answer<V = Value> { value: V; verified: boolean }
 /** Who vouches for the answer to a query. All but `certified` mean one member, and say why. */
-export type Vouched = 'certified' | 'trusted' | 'one_member' | 'older_members' | 'not_deterministic';
+export type Vouched = 'certified' | 'trusted' | 'one_member' | 'not_deterministic';
 export interface CallAnswer<V = Value> extends Answer<V> {
   /** Otherwise the value is one member's claim. */
   certified: boolean;

@@ -690,9 +690,8 @@ enum mkf_query_option {
     MKF_QUERY_ONE_MEMBER = 2, /* MK_EINVALID beside another option */
     MKF_QUERY_PROOF = 4,
 };
-/** Both give {reply,vouched:str,warning:str,entry:u64,time_ms:u64,proof:bytes}. A query's failure
- * is in its reply, since a refusal has a proof too. vouched is empty if nobody has answered.
- * warning is for the user, or empty. */
+/** Both give {reply,vouched:str,entry:u64,time_ms:u64,proof:bytes}. A query's failure
+ * is in its reply, since a refusal has a proof too. vouched is empty if nobody has answered. */
 MKF int mkf_query_ask(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
                       unsigned options, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 MKF int mkf_query_ask_begin(struct mk_bond *b, const uint8_t *query, size_t n, unsigned options,

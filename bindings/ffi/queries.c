@@ -40,11 +40,9 @@ static void queries_put_result(struct mk_buf *out, int status, const struct mk_q
                                const struct mk_fault *fault, unsigned options)
 {
     const bool answered = queries_was_answered(status, fault, r->vouched, options);
-    const bool fell_back = r->vouched == MK_VOUCHED_OLDER_MEMBERS;
 
     mkf_put_reply(out, status, r->answer, fault);
     queries_put_text(out, answered ? mk_vouched_name(r->vouched) : "");
-    queries_put_text(out, answered && fell_back ? mk_vouched_reason(r->vouched) : "");
     mk_put_varint(out, r->entry);
     mk_put_varint(out, r->time_ms);
     mkf_put_sized(out, r->proof);

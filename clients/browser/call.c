@@ -63,11 +63,8 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
 
 static json_t *call_vouching(const struct mk_query_result *result)
 {
-    const bool fell_back = result->vouched == MK_VOUCHED_OLDER_MEMBERS;
-
-    return json_pack("{s:b,s:s,s:s*,s:o*}", "certified", result->vouched == MK_VOUCHED_CERTIFIED,
-                     "vouched", mk_vouched_name(result->vouched), "warning",
-                     fell_back ? mk_vouched_reason(result->vouched) : NULL, "proof",
+    return json_pack("{s:b,s:s,s:o*}", "certified", result->vouched == MK_VOUCHED_CERTIFIED,
+                     "vouched", mk_vouched_name(result->vouched), "proof",
                      result->proof.n > 0 ? web_json_hex(result->proof) : NULL);
 }
 

@@ -6,7 +6,7 @@
 #include <mosaik/proof.h>
 
 /** Asks the members, and blocks. *ret is the verified pc(Ancestry) of the bond's deployment, lent
- * until the loop runs again; empty if it began empty, or its members are of 0.5.0. Fails as
+ * until the loop runs again; empty if it began empty. Fails as
  * mk_bond_wait() does. */
 int mk_bond_ancestry_wait(struct mk_bond *b, struct mk_bytes *ret, uint32_t timeout_ms,
                           struct mk_fault *reterr);

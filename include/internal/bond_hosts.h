@@ -30,8 +30,6 @@ struct mk_fault mk_bond_advice(const struct mk_bond *b);
 /** Empty, unless an open or closed bond was served by a roster that this user has seen end, but
  * only through a file in another folder. */
 struct mk_fault mk_network_roster_warning(struct mk_network *n);
-/** Empty, unless a query that should have been certified got only one member's answer. */
-struct mk_fault mk_network_answer_warning(const struct mk_network *n);
 
 /** Deletes the changes of that first roster which this user has stored for the folder of `file`.
  * e is a loop without a directory. */

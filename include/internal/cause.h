@@ -47,28 +47,22 @@ struct mk_fault mk_fault_tagged(const char *text, struct mk_cause_tag tag);
 enum mk_older_source {
     MK_OLDER_OUTCOME, /* of a command or query: a refusal of no known form is a rule's */
     MK_OLDER_RUNTIME, /* any other text of a peer */
-    /* These texts are fields of released layouts, which have none for a cause. */
+    /* These texts are fields of layouts, which have none for a cause. */
     MK_OLDER_SOCIETY, /* a host's refusal of a request about the members */
     MK_OLDER_GATEWAY, /* `what` in the error of a gateway's tool */
     MK_OLDER_IMPORT,  /* a board's reason against an import, or one of its items */
     MK_OLDER_RUNNER,  /* why a workload has ended; no cause: its runner failed or was stopped */
 };
-/** Makes a fault of the text of a release before 0.7.0, or of a committee below protocol 8, and
+/** Makes a fault of a text without a tag, such as a refusal of a committee below protocol 8, and
  * returns err. No other function may search an error's text (tools/check-messages). */
 int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source source,
                         struct mk_str text);
-/** What follows "needs the WebAssembly module " in an older status, or in a stored note of a run,
+/** What follows "needs the WebAssembly module " in a stored note of a run,
  * whose format has no cause. NULL if the reason lacks it, or quotes a rule, which can say anything.
  */
 const char *mk_code_lacked_in(const char *why);
-/** Does the status of a release before 0.6.0 list a member of any committee? */
-bool mk_older_status_has_member(struct mk_str status);
 /** The cause that mk_fault_from_older() gives a refusal with that text; MK_CAUSE_NONE if none. */
 enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text);
-enum mk_older_log_event { MK_OLDER_LOG_OTHER, MK_OLDER_LOG_LISTENING, MK_OLDER_LOG_FAILED };
-/** What a line says in the text log of a node before 0.7.0. For a member that has failed, it gives
- * the reason, lent from the line. */
-enum mk_older_log_event mk_older_log_event(struct mk_str *ret_reason, struct mk_str line);
 /** Makes a fault of what a peer has sent, and returns err. Without a tag, mk_fault_from_older()
  * decides. A cause of a later release counts as none, and so does one that the source cannot have.
  */

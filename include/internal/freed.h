@@ -10,8 +10,6 @@
 
 /** How long a copy waits for a member that has not started the successor. */
 #define MK_FREED_ABSENT_MS (UINT64_C(7) * 24 * 3600 * 1000)
-/** Replaces a grace of 0 if the member has met a peer of release 0.5.0 or earlier. */
-#define MK_FREED_OLDER_MS (UINT64_C(24) * 3600 * 1000)
 /** How long the log of a closed copy stays on disk, unless the rotation states a grace. */
 #define MK_FREED_LOG_MS (UINT64_C(24) * 3600 * 1000)
 /** The largest snapshot that stays with such a log. Admitting a writer must not double the disk

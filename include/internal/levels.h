@@ -35,25 +35,17 @@
 #define MK_PROTOCOL_RETIRE 3u
 #define MK_PROTOCOL_CATCHING_UP 3u
 #define MK_PROTOCOL_REVISIONS 4u
-#define MK_PROTOCOL_PROGRESS 4u
 #define MK_PROTOCOL_TRUST 4u
 #define MK_PROTOCOL_HANDOVER 4u
-#define MK_PROTOCOL_BULK 4u
-#define MK_PROTOCOL_RELAY 4u /* and call backs */
-#define MK_PROTOCOL_PLACEMENT 4u
 #define MK_PROTOCOL_LIVENESS 5u
-#define MK_PROTOCOL_RESULTS 6u
 #define MK_PROTOCOL_SKIPS 6u
 #define MK_PROTOCOL_ROOM 6u
 #define MK_PROTOCOL_ERASURE 6u
 #define MK_PROTOCOL_CARRY 6u
 #define MK_PROTOCOL_FILES 6u
-#define MK_PROTOCOL_QUERIES 6u
 #define MK_PROTOCOL_RESERVED 6u
 #define MK_PROTOCOL_UNLISTED 6u
-#define MK_PROTOCOL_GROWTH 6u /* a composite loses no commit that has added fields or variants */
 #define MK_PROTOCOL_ROTATION_QUORUM 6u /* a rotation can found the successor with a quorum */
-#define MK_PROTOCOL_BUSY 7u            /* a client signs its commands singly for a busy member */
 #define MK_PROTOCOL_RAISE 7u
 #define MK_PROTOCOL_MANDATE 7u
 #define MK_PROTOCOL_LOSSES 7u
@@ -61,25 +53,14 @@
 #define MK_PROTOCOL_ACCESS 7u
 #define MK_PROTOCOL_STATEMENTS 7u
 #define MK_PROTOCOL_EVICTIONS 7u
-#define MK_PROTOCOL_CONSENT 7u
-#define MK_PROTOCOL_CHOICE 8u  /* members with reserved seats report which hosts are older */
-#define MK_PROTOCOL_REPORTS 8u /* a member answers a report of a recovery with its own */
+#define MK_PROTOCOL_CHOICE 8u /* members with reserved seats report which hosts are older */
 #define MK_PROTOCOL_TRIMMING 8u
-#define MK_PROTOCOL_PROBES 8u   /* a forwarded question for the status may ask for probes */
-#define MK_PROTOCOL_COMEBACK 8u /* a member that has left asks whether the state fits again */
-#define MK_PROTOCOL_CANCEL 8u   /* and a member refuses a writer before that signs anything */
-#define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
-#define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
+#define MK_PROTOCOL_CANCEL 8u
+#define MK_PROTOCOL_CAUSES 8u   /* a stored outcome has the cause of its error */
 #define MK_PROTOCOL_SERIES 8u   /* a writer can have its commands applied in order */
-#define MK_PROTOCOL_LIMITS 8u   /* a member tells a writer which limit a skipped command met */
-#define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
 #define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
 #define MK_PROTOCOL_CLOSED 8u   /* a revision can close a surface to readers */
 #define MK_PROTOCOL_RECOVERY 8u /* a node knows the proposal of a recovery */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
-#define MK_PROTOCOL_DIRECT                                                                      \
-    8u                      /* a client sends a write to all members, and gets their signatures \
-                             */
-#define MK_PROTOCOL_REST 8u /* a member wakes the others before an author's rule runs */
 
 #endif

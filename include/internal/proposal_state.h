@@ -45,7 +45,7 @@ static inline bool mk_proposal_has_ended(enum mk_proposal_state s)
 
 /** Static. */
 const char *mk_proposal_state_name(enum mk_proposal_state s);
-/** For what a release before 0.7.0 has sent or stored, which is only a note (older_errors.c). */
-enum mk_proposal_state mk_proposal_state_from_older(bool has_ended, struct mk_str note);
+/** For a proposal that ended before 0.7.0, of which only the note is stored. */
+enum mk_proposal_state mk_proposal_state_from_older(struct mk_str note);
 
 #endif

@@ -97,25 +97,23 @@ bool mk_proposal_agreed_by(const struct mk_proposal_record *r, const struct mk_p
 /** How many members of the roster agree. */
 size_t mk_proposal_count(const struct mk_proposal_record *r, const struct mk_roster *roster);
 
-/** A proposal as one node has it. Only `record` is signed. Releases before 0.7.0 lack `state`. */
-#define MK_PROPOSAL_OLDER_VIEW_TABLE(F, S)                                            \
-    F(S, mk_id, hash)                                                                 \
-    F(S, mk_proposal_record, record)                                                  \
-    F(S, mk_text, summary) /* one line, by its kind */                                \
-    F(S, mk_text, note)    /* for people: what the node waits for, or how it ended */ \
-    F(S, mk_bool, ended)                                                              \
-    F(S, mk_bool, backed) /* an insider proposed it, or a member agrees */            \
-    F(S, mk_u32, missing) /* the most agreements that a committee of this node still lacks */
-#define MK_PROPOSAL_VIEW_TABLE(F, S)   \
-    MK_PROPOSAL_OLDER_VIEW_TABLE(F, S) \
-    F(S, mk_u8, state) /* enum mk_proposal_state; it fits `ended` */
+/** A proposal as one node has it. Only `record` is signed. */
+#define MK_PROPOSAL_VIEW_TABLE(F, S)                                                          \
+    F(S, mk_id, hash)                                                                         \
+    F(S, mk_proposal_record, record)                                                          \
+    F(S, mk_text, summary) /* one line, by its kind */                                        \
+    F(S, mk_text, note)    /* for people: what the node waits for, or how it ended */         \
+    F(S, mk_bool, ended)                                                                      \
+    F(S, mk_bool, backed) /* an insider proposed it, or a member agrees */                    \
+    F(S, mk_u32, missing) /* the most agreements that a committee of this node still lacks */ \
+    F(S, mk_u8, state)    /* enum mk_proposal_state; it fits `ended` */
 MK_STRUCT_DECLARE(mk_proposal_view, MK_PROPOSAL_VIEW_TABLE)
 MK_SEQ_DECLARE(mk_proposal_views, mk_proposal_view)
 
 /* --- a client --------------------------------------------------------------------------------- */
 
 /** Whom to ask; all borrowed. The calls below block. They fail with MK_EUNREACHABLE, MK_ETIMEDOUT,
- * MK_ENOTSUP (the node's release has no proposals), or the node's refusal. Records in their results
+ * or the node's refusal. Records in their results
  * have passed mk_proposal_verify(), and are lent from a. */
 struct mk_proposals_client {
     struct mk_network *network;

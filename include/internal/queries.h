@@ -16,8 +16,6 @@ struct mk_query_hooks {
     uint32_t (*deadline_ms)(const struct mk_machine *m);
     /** Whether the next queries may have ended another member's process. May be NULL. */
     void (*set_risky)(struct mk_machine *m, bool risky);
-    /** Whether the queries that follow are from a client below protocol 6. May be NULL. */
-    void (*set_older_client)(struct mk_machine *m, bool older);
     /** Appends the last failures of rules, oldest first, as a JSON array of {entry, time_ms,
      * reason}. They may quote private data. May be NULL. */
     void (*failures)(const struct mk_machine *m, struct mk_buf *json);

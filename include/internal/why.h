@@ -15,7 +15,6 @@
     X(DISK_FULL, "disk_full")               /* and that has stopped the member */         \
     X(UNKNOWN_REVISION, "unknown_revision") /* its program is older than its data */      \
     X(LACKS_CODE, "lacks_code")             /* it has stopped for a WebAssembly module */ \
-    X(OLDER_READER, "older_reader")         /* a reader's release would lose commits */   \
     X(DISSENT, "dissent")                   /* members have signed different answers */   \
     X(REFUSED, "refused")                   /* of a link: an ACL keeps one of the two out */
 
@@ -27,7 +26,5 @@ enum mk_why {
 
 /** Static. */
 const char *mk_why_name(enum mk_why why);
-/** For a node of a release before 0.7.0, which sends only the text (older_errors.c). */
-enum mk_why mk_why_from_older(struct mk_str text);
 
 #endif

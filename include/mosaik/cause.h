@@ -95,7 +95,7 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(MANDATE, "mandate", NONE, "The agent's mandate does not allow it, or not yet.") \
     X(CONSENT, "consent", NONE, "A person has to allow it, and has not.") \
     X(KEY_REUSED, "key_reused", UNKNOWN, "The idempotency key was used for another request, which may have acted.") \
-    X(NOT_CERTIFIED, "not_certified", NONE, "The members cannot certify this answer: they run an older release, or the query reads a clock or a file.") \
+    X(NOT_CERTIFIED, "not_certified", NONE, "The members cannot certify this answer: the query reads a clock or a file.") \
     X(TRANSACTION_ENDED, "transaction_ended", NONE, "The members no longer hold this read transaction. Begin another, and read again.") \
     X(PRIVATE, "private", NONE, "The map or stream is closed to clients. Read it through the organism's queries.") \
     X(NOT_ENROLLED, "not_enrolled", NONE, "The organism admits the keys in one of its maps, and this key is not there. Ask somebody whom its rules allow to enrol it.") \

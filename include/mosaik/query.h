@@ -21,8 +21,7 @@ extern "C" {
 #endif
 
 enum mk_query_mode {
-    /** Certified where a minority may lie (trust.h), unless honest members cannot certify it. Under
-     * trust = "all", one member answers. */
+    /** Certified where a minority may lie (trust.h). Under trust = "all", one member answers. */
     MK_QUERY_BY_TRUST,
     MK_QUERY_CERTIFIED,  /* under either trust; MK_ENOTSUP where that is not possible */
     MK_QUERY_ONE_MEMBER, /* faster, and needs a link to only one */

@@ -12,12 +12,11 @@ enum mk_vouched {
     MK_VOUCHED_CERTIFIED,
     MK_VOUCHED_TRUSTED,           /* the committee has trust = "all", and no more was requested */
     MK_VOUCHED_ONE_MEMBER,        /* the caller has asked only one */
-    MK_VOUCHED_OLDER_MEMBERS,     /* too many run a release before 0.7.0 */
     MK_VOUCHED_NOT_DETERMINISTIC, /* honest members differ: the query reads a clock or a file */
 };
 
-/** Static texts. The name is the same in every language: "certified", "trusted", "one_member",
- * "older_members" or "not_deterministic". */
+/** Static texts. The name is the same in every language: "certified", "trusted", "one_member" or
+ * "not_deterministic". */
 const char *mk_vouched_name(enum mk_vouched v);
 /** Why it is not certified, and what would help. Empty for MK_VOUCHED_CERTIFIED. */
 const char *mk_vouched_reason(enum mk_vouched v);

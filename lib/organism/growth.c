@@ -136,7 +136,6 @@ const void *organism_run_arguments(struct organism_run *r, const struct coa_hand
 
 void organism_run_shorten_answer(struct organism_run *r, const struct coa_handler *h)
 {
-    const struct mk_field *variant = NULL;
     struct mk_buf base = {0};
 
     if (r->result != ORGANISM_OK || r->context.revision == 0)
@@ -145,14 +144,6 @@ void organism_run_shorten_answer(struct organism_run *r, const struct coa_handle
         mk_encode_base(&base, h->answer, mk_decode_in(&r->arena, h->answer, r->answer));
         r->answer = mk_arena_keep_bytes(&r->arena, &base);
     }
-    if (r->kind == ORGANISM_QUERY && r->machine->older_client && mk_type_newest(h->answer) != NULL)
-        variant = mk_value_after(h->answer, mk_decode_in(&r->arena, h->answer, r->answer), 0);
-    if (variant != NULL)
-        organism_refuse(
-            r, MK_CAUSE_LATER_VARIANT,
-            "answer: it has the variant %.40s of revision %u; upgrade this client, and fetch "
-            "the new handshake",
-            variant->name, variant->since);
 }
 
 bool organism_run_may_use(struct organism_run *r, const struct mk_type *t, const void *value)

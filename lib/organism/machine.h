@@ -38,7 +38,6 @@ struct organism_machine {
     /* Of this process alone. */
     const struct mk_peer *query_sender; /* of the query that runs; NULL: unknown */
     bool query_is_risky;                /* it may have ended another member's process */
-    bool older_client;                  /* its sender's release knows no added variants */
     bool halted;           /* the rest of the entry must not run without the skipped input */
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */

@@ -37,15 +37,7 @@ static void queries_set_risky(struct mk_machine *m, bool risky)
     organism_machine_of(m)->query_is_risky = risky;
 }
 
-static void queries_set_older_client(struct mk_machine *m, bool older)
-{
-    organism_machine_of(m)->older_client = older;
-}
-
-const struct mk_query_hooks organism_query_hooks = {queries_set_sender,
-                                                    queries_deadline_ms,
-                                                    queries_set_risky,
-                                                    queries_set_older_client,
-                                                    organism_diagnostics_put_failures,
-                                                    organism_may_only_join,
-                                                    organism_is_joining};
+const struct mk_query_hooks organism_query_hooks = {
+    queries_set_sender,     queries_deadline_ms,
+    queries_set_risky,      organism_diagnostics_put_failures,
+    organism_may_only_join, organism_is_joining};

@@ -52,7 +52,7 @@ class _Command:
     def _note(self, refusal: Optional[MosaikError], said: dict[str, Any]) -> Optional[bytes]:
         """Returns the proof."""
         proof = bytes.fromhex(said.get('proof', '')) or None
-        _vouching.note(self.call['name'], refusal, said.get('vouched'), said.get('warning'), proof)
+        _vouching.note(refusal, said.get('vouched'), proof)
         if refusal is not None and proof:
             vars(refusal).update(proof=proof)
         return proof

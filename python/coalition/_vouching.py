@@ -7,7 +7,6 @@ from typing import Generic, Optional, TypeVar, Union
 
 from ._datum import _Reader
 from ._library import ERR_ROOM, MosaikError, failure_in
-from ._log import warn_once
 
 T = TypeVar('T', covariant=True)
 _CERTIFIED, _ONE_MEMBER, _PROOF = 1, 2, 4  # enum mkf_query_option
@@ -15,7 +14,7 @@ _CERTIFIED, _ONE_MEMBER, _PROOF = 1, 2, 4  # enum mkf_query_option
 
 @dataclass(frozen=True)
 class QueryResult(Generic[T]):
-    """vouched: 'certified', or why the value is one member's claim: 'trusted', 'one_member' or 'older_members'.
+    """vouched: 'certified', or why the value is one member's claim: 'trusted' or 'one_member'.
     entry, time_ms: of the log and of the committee when it answered; 0 unless it is certified.
     proof: for check_answer(), if it was requested."""
     value: T
@@ -43,11 +42,8 @@ def options_of(certified: bool, one_member: bool, proof: bool) -> int:
     return _CERTIFIED * certified | _ONE_MEMBER * one_member | _PROOF * proof
 
 
-def note(what: str, refusal: Optional[BaseException], vouched: Optional[str], warning: Optional[str],
-         proof: Optional[bytes]) -> None:
-    """Warns of a fallback, and tells a refusal who vouches for it."""
-    if warning:
-        warn_once(f'the answer to {what} is not certified: {warning}')
+def note(refusal: Optional[BaseException], vouched: Optional[str], proof: Optional[bytes]) -> None:
+    """Tells a refusal who vouches for it."""
     if refusal is not None and vouched:
         vars(refusal).update(certified=vouched == 'certified', vouched=vouched, proof=proof)
 
@@ -57,13 +53,13 @@ def take_reply(said: _Reader) -> Union[bytes, MosaikError]:
     return failure_in(code, ctypes.create_string_buffer(data, ERR_ROOM)) if code else data
 
 
-def result_of(what: str, data: bytes) -> QueryResult[bytes]:
+def result_of(data: bytes) -> QueryResult[bytes]:
     """Of what mkf_query_ask() gave. It raises the query's error."""
     said = _Reader(data)
     reply = take_reply(said)
-    vouched, warning = (said.take(said.varint()).decode() for _ in range(2))
+    vouched = said.take(said.varint()).decode()
     entry, time_ms, proof = said.varint(), said.varint(), said.take(said.varint()) or None
-    note(what, reply if isinstance(reply, MosaikError) else None, vouched, warning, proof)
+    note(reply if isinstance(reply, MosaikError) else None, vouched, proof)
     if isinstance(reply, MosaikError):
         raise reply
     return QueryResult(reply, vouched, entry, time_ms, proof)

@@ -600,13 +600,13 @@ class Bond(Part):
         may be old or false."""
         if not linear:
             return self.wait(timeout)._call(library.query, query, False, timeout)
-        return Outcome(self._ask('a query', query, 0, timeout).value, [])
+        return Outcome(self._ask(query, 0, timeout).value, [])
 
-    def _ask(self, what: str, query: bytes, options: int, timeout: float) -> QueryResult[bytes]:
+    def _ask(self, query: bytes, options: int, timeout: float) -> QueryResult[bytes]:
         out = Bytes()
         check(library.query_ask, self.agent.handle, self.wait(timeout).handle, query, len(query), options,
               milliseconds(timeout), byref(out))
-        return _vouching.result_of(what, out.take())
+        return _vouching.result_of(out.take())
 
     @checked
     def query_with(self, query: Union[str, bytes], arguments: Any = None, *, certified: bool = False,
@@ -618,14 +618,14 @@ class Bond(Part):
         check_answer(). one_member: ask only one, which is faster. A refusal has `certified`, `vouched` and `proof` too."""
         options, call = _vouching.options_of(certified, one_member, proof), _calls.find_query(self._calls, query, arguments)
         if call is None:
-            return retryable(lambda seconds: self._ask('a query', cast(bytes, query), options, seconds), timeout)
+            return retryable(lambda seconds: self._ask(cast(bytes, query), options, seconds), timeout)
         name, make = call['name'], _calls.prepare(call, {} if arguments is None else arguments)
 
         def run(seconds: float) -> QueryResult[Any]:
             results = []
 
             def send(data: bytes) -> bytes:
-                results.append(self._ask(name, data, options, seconds))
+                results.append(self._ask(data, options, seconds))
                 return results[-1].value
             value = make(send)
             return replace(results[-1], value=value)
@@ -683,7 +683,7 @@ class Bond(Part):
 
         def run(seconds: float) -> Any:
             if call['kind'] == 'query':
-                return make(lambda data: self._ask(call['name'], data, 0, seconds).value)
+                return make(lambda data: self._ask(data, 0, seconds).value)
             return make(lambda data: commands.setdefault(data, self._command(data)).run(seconds).answer)
         return retryable(run, timeout)
 

@@ -81,7 +81,7 @@ def _verify(proof: Union[bytes, str], trust: Path, component: Optional[str], max
     reply, is_read = _vouching.take_reply(said), said.varint()
     listed = [(said.take(32).hex(), _take_sized(said).decode(), said.varint()) for _ in range(said.varint())]
     refusal = reply if isinstance(reply, MosaikError) else None
-    _vouching.note('', refusal, 'certified', None, None)
+    _vouching.note(refusal, 'certified', None)
     return _Verified(ProvenAnswer(stable_id, deployment, caller, entry, time_ms, epoch, refusal, None if refusal else reply), query,
                      {name or surface: version for surface, name, version in listed} if is_read else None,
                      json.loads(_take_sized(said)))

@@ -1,7 +1,7 @@
 /* protocol.h - which protocols this build speaks, and how builds of different age live together.
  *
- *   links      each side names its oldest and newest protocol in the HELLO; the link speaks the
- *              newest that both know. Ranges that do not meet are refused, with both ranges.
+ *   links      each side names its oldest and newest protocol in the HELLO. A build speaks its own
+ *              and that of the last release. Ranges that do not meet are refused, with the step.
  *   groups     a group works at one protocol, its level, which its log says (MK_LOGGED Level): 1
  *              from the founding on. The leader raises it, an entry a step, once every peer of the
  *              roster has named a newest protocol that is high enough; it never goes back. What
@@ -9,9 +9,9 @@
  *   snapshots  are of the level's form; a build reads those of all levels that it knows.
  *
  * So a committee is rolled from one build to the next member by member: as long as one is of the
- * old build the group stays at its level, and upgrading the last one lets it advance. A build reads
- * at least one protocol back: MK_PROTOCOL_OLDEST is below MK_PROTOCOL_NEWEST. A member that knows
- * less than its group's level is refused, and stops by itself, saying both numbers.
+ * old build the group stays at its level, and upgrading the last one lets it advance. A member that
+ * knows less than its group's level is refused, and stops by itself, saying both numbers.
+ * MK_PROTOCOL_OLDEST limits links only: stored data opens from level MK_PROTOCOL_FIRST on.
  *
  * <internal/levels.h> names the levels. */
 #ifndef BASE_PROTOCOL_H

@@ -254,7 +254,7 @@ static json_t *openapi_answer(struct openapi *o, const char *stem, const struct 
 /* Adds the properties that say who vouches for a query's answer or refusal. Returns io. */
 static json_t *openapi_add_vouching(json_t *io)
 {
-    static const char *const texts[] = {"vouched", "warning", "entry", "time_ms", "proof"};
+    static const char *const texts[] = {"vouched", "entry", "time_ms", "proof"};
 
     json_object_set_new(io, "certified", openapi_plain("boolean"));
     for (size_t i = 0; i < MK_COUNT(texts); i++)

@@ -57,8 +57,7 @@ static bool callback_send(struct mk_link *l, struct mk_bytes request)
     static const struct mk_conv_cbs cbs = {.message = callback_on_message};
     struct mk_conv *c;
 
-    if (!callback_is_direct(l) || !mk_link_speaks(l, MK_PROTOCOL_RELAY) ||
-        mk_conv_open(l, &c, CALLBACK_PROTO, request, &cbs, NULL) != 0)
+    if (!callback_is_direct(l) || mk_conv_open(l, &c, CALLBACK_PROTO, request, &cbs, NULL) != 0)
         return false;
     mk_conv_close(c, MK_CLOSE_NONE, NULL);
     return true;

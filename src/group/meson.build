@@ -3,7 +3,6 @@ mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'cer
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',
   'certificates/kept.c', 'certificates/signers.c', 'certificates/withheld.c')
-mosaik_src += files('core/older.c')
 mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/facts.c', 'core/handover.c',
   'core/life.c', 'core/members.c', 'core/notices.c', 'core/order.c', 'core/outbox.c', 'core/removals.c',
   'core/restraints.c', 'core/room.c', 'core/rosters.c', 'core/send.c', 'core/shown.c', 'core/slice.c',
@@ -23,7 +22,7 @@ mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/cat
 mosaik_src += files('raft/frozen/ballot.c', 'raft/frozen/intake.c', 'raft/frozen/removal.c', 'raft/frozen/removal_agree.c',
   'raft/frozen/removal_ask.c', 'raft/frozen/removal_doubt.c', 'raft/frozen/removal_log.c',
   'raft/frozen/removal_restart.c', 'raft/frozen/removal_talk.c')
-mosaik_src += files('readers/held.c', 'readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
+mosaik_src += files('readers/held.c', 'readers/serve.c', 'readers/serve_erased.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/forced.c', 'recovery/loss.c', 'recovery/mend.c', 'recovery/restored.c',
   'recovery/standing.c')
 mosaik_src += files('raft/invariants.c', 'simplex/invariants.c', 'simplex/restart.c', 'simplex/wishes.c')

@@ -10,8 +10,7 @@
 #define MK_NET_GROWTH_MAX (256u << 20)     /* ... and all of an env, which a node has one of */
 
 /** The other side is admitted: from now on its credit may grow from MK_NET_WINDOW up to `most`
- * bytes, at most MK_NET_WINDOW_MAX. An owner that stops consuming may have to hold that much. No
- * effect on a link to an older build. */
+ * bytes, at most MK_NET_WINDOW_MAX. An owner that stops consuming may have to hold that much. */
 void mk_conv_widen(struct mk_conv *c, uint32_t most);
 /** Bytes that the other side may have under way. */
 size_t mk_conv_window(const struct mk_conv *c);

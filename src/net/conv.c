@@ -335,7 +335,7 @@ static void conv_trim_out(struct conv *c)
 static void conv_put_close(struct mk_buf *out, const struct conv *c, unsigned close,
                            const char *detail)
 {
-    if (c->own_cause.b[0] != MK_CAUSE_NONE && mk_link_speaks(c->pub.link, MK_PROTOCOL_CAUSES))
+    if (c->own_cause.b[0] != MK_CAUSE_NONE)
         mk_frame_put_cause(out, c->id, c->own_cause);
     mk_frame_put_close(out, c->id, close, detail);
 }
@@ -512,7 +512,7 @@ static void conv_recv_open(struct mk_link *l, const struct mk_frame *f)
 
 static void conv_recv_credit(struct conv *c, const struct mk_frame *f)
 {
-    if (f->number > mk_credit_max(c->pub.link) - c->send_credit) {
+    if (f->number > MK_NET_WINDOW_MAX + NET_CREDIT_STEP - c->send_credit) {
         mk_link_fail(c->pub.link, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a credit over the window");
         return;
     }
@@ -676,10 +676,9 @@ void mk_conv_set_cause(struct mk_conv *conv, struct mk_cause_tag cause)
 struct mk_fault mk_conv_close_fault(const struct mk_conv *conv, const char *detail)
 {
     const struct conv *c = mk_container_of(conv, struct conv, pub);
-    const bool has_tag = mk_link_speaks(conv->link, MK_PROTOCOL_CAUSES);
     struct mk_fault why;
 
     mk_fault_received(&why, 0, MK_OLDER_RUNTIME, mk_str_of(detail != NULL ? detail : ""),
-                      MK_BYTES(c->their_cause.b, has_tag ? sizeof c->their_cause.b : 0));
+                      MK_BYTES(c->their_cause.b, sizeof c->their_cause.b));
     return why;
 }

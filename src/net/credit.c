@@ -99,12 +99,6 @@ void mk_credit_release(struct conv *c)
         credit_resize(c, NET_CREDIT_FIRST);
 }
 
-uint32_t mk_credit_max(const struct mk_link *l)
-{
-    return mk_link_speaks(l, MK_PROTOCOL_BULK) ? MK_NET_WINDOW_MAX + NET_CREDIT_STEP
-                                               : NET_CREDIT_FIRST;
-}
-
 void mk_conv_consumed(struct mk_conv *conv, size_t n)
 {
     struct conv *c = mk_container_of(conv, struct conv, pub);
@@ -119,8 +113,7 @@ void mk_conv_consumed(struct mk_conv *conv, size_t n)
 void mk_conv_widen(struct mk_conv *conv, uint32_t most)
 {
     MK_ASSERT(most <= MK_NET_WINDOW_MAX);
-    if (mk_link_speaks(conv->link, MK_PROTOCOL_BULK))
-        mk_container_of(conv, struct conv, pub)->window.most = most;
+    mk_container_of(conv, struct conv, pub)->window.most = most;
 }
 
 size_t mk_conv_window(const struct mk_conv *conv)

@@ -1,29 +1,16 @@
 /* dial_yield.c - backing off from a peer that keeps another process with our key.
  *
- * A node of release 0.6.0 or earlier keeps only the newest link of a key. The usual back-off ends
- * once a link has lasted a second, so two processes would take it from each other every second. */
+ * The usual back-off ends once a link has come up, and ours may be refused only after that. */
 #include "net/dial.h"
-#include "net/siblings.h"
 
 #define YIELD_FIRST_MS 250u
-
-bool mk_dial_is_displaced(const struct mk_link *l)
-{
-    if (l->state != LINK_UP || l->monitored || !l->dialed)
-        return false;
-    mk_list_each_of (const struct mk_link, newer, &l->net->greeting, node) {
-        if (mk_peer_eq(&newer->peer, &l->peer))
-            return false;
-    }
-    return true;
-}
 
 void mk_dial_yield(struct net_dialer *d, const struct mk_link *l)
 {
     const uint64_t now = mk_now(d->net->env), most_ms = d->net->yield_max_ms;
     uint32_t jitter;
 
-    if (!l->displaced && l->close != MK_CLOSE_KEY_IN_USE)
+    if (l->close != MK_CLOSE_KEY_IN_USE)
         return;
     if (now - l->since_ns > 2 * most_ms * MK_MS) /* the earlier rival had gone */
         d->yield_ms = 0;

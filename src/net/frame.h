@@ -10,12 +10,12 @@
  *   READY   -                      the lesser peer id says: this is the link
  *   OPEN    u8 n, protocol (n), first message or its beginning
  *   DATA    a message or a piece of one
- *   CREDIT  u32 bytes given back; from protocol 4 on also more, up to MK_NET_WINDOW_MAX
+ *   CREDIT  u32 bytes given back, or more, up to MK_NET_WINDOW_MAX
  *   CLOSE   u16 code, text         one conversation
  *   PING    u64 token              PONG repeats it
  *   GOAWAY  u16 code, text         the whole link
- *   PROGRESS -                     a part of a message has arrived (from protocol 4 on)
- *   CAUSE   u8 cause, u8 flags     of the CLOSE that follows it (from protocol 8 on)
+ *   PROGRESS -                     a part of a message has arrived
+ *   CAUSE   u8 cause, u8 flags     of the CLOSE that follows it
  *
  * OPEN and DATA carry MK_FRAME_MORE in their type when the message goes on in
  * the next DATA of the same conversation. The conversation is 0 in frames about

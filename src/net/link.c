@@ -142,11 +142,7 @@ static void link_recv_goaway(struct mk_link *l, const struct mk_frame *f)
     char text[MK_REASON_MAX];
 
     mk_frame_text(f, text);
-    l->displaced = f->number == MK_CLOSE_DUPLICATE && mk_dial_is_displaced(l);
-    mk_link_fail(l, f->number, /* tell= */ false, "%s",
-                 l->displaced ? "another tab or program with this key took its place; this node "
-                                "lets only one connect"
-                              : text);
+    mk_link_fail(l, f->number, /* tell= */ false, "%s", text);
 }
 
 static void link_recv(struct mk_link *l, const struct mk_frame *f)
@@ -459,11 +455,6 @@ const struct mk_peer *mk_link_peer(const struct mk_link *l)
 struct mk_protocols mk_link_protocols(const struct mk_link *l)
 {
     return l->protocols;
-}
-
-bool mk_link_speaks(const struct mk_link *l, unsigned protocol)
-{
-    return l->protocols.newest >= protocol && l->net->protocols.newest >= protocol;
 }
 
 const char *mk_link_remote(const struct mk_link *l)

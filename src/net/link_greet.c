@@ -105,18 +105,15 @@ void mk_link_greet(struct mk_link *l)
 /* In the same words on both sides, whichever notices first. */
 static void link_refuse_protocols(struct mk_link *l)
 {
-    const struct mk_peer *us = &l->net->key->peer, *a = us, *b = &l->peer;
-    struct mk_protocols of_a = l->net->protocols, of_b = l->protocols;
+    const struct mk_protocols own = l->net->protocols;
+    const bool is_behind = own.newest < l->protocols.newest;
+    const struct mk_peer *us = &l->net->key->peer;
 
-    if (mk_peer_cmp(a, b) > 0) {
-        a = b;
-        b = us;
-        of_a = l->protocols;
-        of_b = l->net->protocols;
-    }
     mk_link_fail(l, MK_CLOSE_OTHER_VERSION, /* tell= */ true,
-                 "node %.16s speaks protocols %u to %u, node %.16s %u to %u", MK_HEX(a),
-                 of_a.oldest, of_a.newest, MK_HEX(b), of_b.oldest, of_b.newest);
+                 "node %.16s speaks protocols up to %u, and node %.16s needs %u: upgrade the "
+                 "first; its data opens as it is",
+                 MK_HEX(is_behind ? us : &l->peer), mk_min(own.newest, l->protocols.newest),
+                 MK_HEX(is_behind ? &l->peer : us), mk_max(own.oldest, l->protocols.oldest));
 }
 
 void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)

@@ -206,7 +206,7 @@ void mk_link_note_transfer(struct mk_link *l)
     uint64_t now = mk_now(l->net->env);
 
     l->transfer_ns = now;
-    if (now < l->progress_ns + PROGRESS_NS || !mk_link_speaks(l, MK_PROTOCOL_PROGRESS))
+    if (now < l->progress_ns + PROGRESS_NS)
         return;
     l->progress_ns = now;
     l->progress_due = true;

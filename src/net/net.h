@@ -185,8 +185,6 @@ void mk_net_undial(struct mk_dial *d);
 struct mk_link *mk_net_link(struct mk_net *net, const struct mk_peer *peer); /* up, or NULL */
 const struct mk_peer *mk_link_peer(const struct mk_link *l);
 const char *mk_link_remote(const struct mk_link *l);
-/** Whether both ends know that protocol (base/protocol.h). */
-bool mk_link_speaks(const struct mk_link *l, unsigned protocol);
 
 /** The smoothed round trip, and the time within which nearly every answer comes (RFC 6298). Both
  * include the queues on the way. They are guessed from the handshake until a ping is answered. */

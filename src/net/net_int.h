@@ -157,7 +157,6 @@ struct mk_link {
     bool greeted;            /* our hello is on its way */
     bool stranger;           /* inbound, nothing accepted or opened by us yet */
     bool listens;            /* the process at the other end does, as its hello says */
-    bool displaced;          /* the peer closed it for another process with our key */
     struct net_route *route; /* whose attempt this is, until it is up or fails */
     struct mk_peer peer, expected;
     uint8_t instance[MK_FRAME_INSTANCE];
@@ -253,8 +252,6 @@ void mk_credit_give_back(struct conv *c, size_t n);
 void mk_credit_emit(struct mk_link *l);
 /** c ends: its growth returns to the budgets. */
 void mk_credit_release(struct conv *c);
-/** The most credit that the other side may give a conversation. */
-uint32_t mk_credit_max(const struct mk_link *l);
 
 /* link.c */
 /** The link ends: the socket takes as much of what is queued as it can hold. */
@@ -405,10 +402,6 @@ void mk_dial_doubt(struct mk_link *l, bool doubted);
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer);
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now);
 void mk_dial_stop_all(struct mk_net *net);
-
-/* dial_yield.c */
-/** The peer calls l a duplicate: is that because of another process, and not a link of ours? */
-bool mk_dial_is_displaced(const struct mk_link *l);
 
 /* instances.c */
 /** Has a link to l's peer ever been monitored? */

@@ -9,7 +9,7 @@
  *
  * All further messages are the bytes of the second link. The relay sees sizes and times and can
  * drop, but cannot read or forge. It never connects to anything: the target must have a link to it.
- * Both carrying links are direct ones of protocol 4. A peer asks, and takes "relayed" from, only
+ * Both carrying links are direct ones. A peer asks, and takes "relayed" from, only
  * those that it dials itself. */
 #ifndef NET_RELAY_H
 #define NET_RELAY_H

@@ -184,7 +184,7 @@ struct mk_path mk_tunnel_path(const struct mk_sock *s)
 
 bool mk_link_can_carry(const struct mk_link *l)
 {
-    return l->path.kind != MK_PATH_RELAYED && !l->doubted && mk_link_speaks(l, MK_PROTOCOL_RELAY);
+    return l->path.kind != MK_PATH_RELAYED && !l->doubted;
 }
 
 bool mk_link_is_our_relay(const struct mk_link *l)

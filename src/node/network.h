@@ -38,7 +38,6 @@ struct mk_network {
     struct mk_list bonds;
     struct mk_address_book *addresses; /* client/addresses.c; NULL until it is needed */
     struct mk_fault roster_warning;    /* mk_network_roster_warning() */
-    struct mk_fault answer_warning;    /* mk_network_answer_warning() */
     struct mk_deployment_acks *acks;   /* consistency.c */
     struct mk_list capped;             /* of struct mk_capped (caps.h) */
     struct mk_streams streams;

@@ -229,8 +229,6 @@ static void client_send(struct mk_client *c)
             !c->moving) {
             const bool signs = client_signs(k);
 
-            if (signs && !mk_signing_can_send(k))
-                continue;
             if (!signs && mk_client_session_is_too_old(k)) {
                 k->deadline_ns = now;
                 continue;

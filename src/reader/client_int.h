@@ -184,8 +184,6 @@ struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
 /** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */
 int mk_signing_send(struct mk_client_call *first);
-/** False: the call needs the time, and goes to another member because this one cannot be asked. */
-bool mk_signing_can_send(struct mk_client_call *k);
 /** A member's proof of receipts or of a head. As mk_commit_proofs_check(), but never MK_EUNKNOWN.
  */
 int mk_signing_learn(struct mk_client *c, struct mk_receipt_run *io,

@@ -75,17 +75,10 @@ static const struct mk_conv_cbs direct_conv_cbs = {.message = direct_message_cb,
                                                    .closed = direct_closed_cb};
 
 /* The chooser also checks what the ACL demands of members, before one is shown a command. */
-static struct mk_link *direct_link(struct mk_client *c, const struct mk_peer *peer)
-{
-    struct mk_link *link = mk_chooser_link(&c->chooser, peer);
-
-    return link != NULL && mk_link_speaks(link, MK_PROTOCOL_DIRECT) ? link : NULL;
-}
-
 static bool direct_connect(struct mk_direct_member *m)
 {
     struct mk_client *c = m->of->client;
-    struct mk_link *link = direct_link(c, &m->peer);
+    struct mk_link *link = mk_chooser_link(&c->chooser, &m->peer);
 
     if (link == NULL || mk_now(c->env) < m->retry_ns)
         return false;
@@ -131,7 +124,7 @@ static bool direct_is_far(struct mk_client *c)
     for (size_t i = 0; i < peers.n; i++) {
         const struct mk_link *link = mk_net_link(c->net, &peers.v[i]);
 
-        if (link == NULL || !mk_link_speaks(link, MK_PROTOCOL_DIRECT))
+        if (link == NULL)
             continue;
         linked++;
         near += mk_link_distance_ms(link) < DIRECT_FAR_MS;
@@ -157,8 +150,7 @@ bool mk_direct_suits(struct mk_client_call *first, const struct mk_exec_write *w
     struct mk_client *c = first->client;
 
     return w->certified && !w->write.barrier && !first->is_signed && !first->resumed &&
-           first->place == NULL && mk_link_speaks(c->conv->link, MK_PROTOCOL_DIRECT) &&
-           direct_is_far(c) && direct_follows_copies(first) &&
+           first->place == NULL && direct_is_far(c) && direct_follows_copies(first) &&
            mk_encoded_len(&mk_exec_write_type, w) <= MK_EXEC_LARGE;
 }
 

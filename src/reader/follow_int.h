@@ -155,7 +155,7 @@ void mk_follow_tell_past_erased(struct mk_follow *f);
 /** True: the welcome shows a restored map to be useless, and the follower has asked again. */
 bool mk_follow_discards_restored(struct mk_follow *f, const struct mk_welcome *w);
 /** Changes *ret if the member is to be asked for the remembered head. */
-void mk_follow_probe(struct mk_follow *f, struct mk_from *ret, const struct mk_link *link);
+void mk_follow_probe(struct mk_follow *f, struct mk_from *ret);
 /** True: the welcome answers that, and the follower has asked again or dropped the member. */
 bool mk_follow_ends_probe(struct mk_follow *f, const struct mk_welcome *w);
 

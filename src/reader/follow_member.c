@@ -53,7 +53,7 @@ void mk_follow_ask(struct mk_follow *f, struct mk_link *link)
         hello.from.tag = mk_from_After;
         hello.from.u.after = (struct mk_from_after){f->chain.index, f->chain.commit};
     }
-    mk_follow_probe(f, &hello.from, link);
+    mk_follow_probe(f, &hello.from);
     f->peer = *mk_link_peer(link);
     f->asked_ns = mk_clock(f->env);
     f->must_ask = false;

@@ -81,13 +81,9 @@ void mk_follow_check_remembered(struct mk_follow *f)
     f->catches_up = true;
 }
 
-/* An older member that is behind the remembered head would stay silent, so it is asked only once a
- * welcome has shown it to be ahead. */
-void mk_follow_probe(struct mk_follow *f, struct mk_from *ret, const struct mk_link *link)
+void mk_follow_probe(struct mk_follow *f, struct mk_from *ret)
 {
-    f->probing = f->remembered.index > 0 && !f->chain.have &&
-                 (mk_link_protocols(link).newest >= MK_PROTOCOL_LIVENESS ||
-                  f->welcomed > f->remembered.index);
+    f->probing = f->remembered.index > 0 && !f->chain.have;
     if (f->probing)
         *ret = (struct mk_from){mk_from_After,
                                 .u.after = {f->remembered.index, stored_probe_commit()}};
@@ -95,14 +91,8 @@ void mk_follow_probe(struct mk_follow *f, struct mk_from *ret, const struct mk_l
 
 bool mk_follow_ends_probe(struct mk_follow *f, const struct mk_welcome *w)
 {
-    if (!f->probing &&
-        (f->remembered.index == 0 || f->chain.have || w->index <= f->remembered.index))
+    if (!f->probing)
         return false;
-    if (!f->probing) {
-        f->welcomed = w->index;
-        mk_follow_ask(f, f->conv->link);
-        return true;
-    }
     f->probing = false;
     if (w->next <= f->remembered.index ||
         (w->next == f->remembered.index + 1 && !mk_id_eq(&w->before, &f->remembered.commit))) {

@@ -450,11 +450,6 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
     l->unanswered = 0;
     l->certificate = (struct mk_certificate){0};
     l->believed_in = 0;
-    if (lookups_is_held(l) && !mk_link_speaks(link, MK_PROTOCOL_POLLS)) {
-        lookup_lose_member(l, MK_CLOSE_NOT_FOUND, &(struct mk_fault){"it runs an older release"},
-                           /* lied= */ false);
-        return;
-    }
     if (lookups_is_held(l))
         hello.from = (struct mk_from){mk_from_Held, .u.held = {l->transaction, l->of_ranges}};
     rv = mk_conv_open_datum(link, &l->conv, "surface", &mk_surface_hello_type, &hello,

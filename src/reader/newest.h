@@ -2,8 +2,7 @@
 #ifndef READER_NEWEST_H
 #define READER_NEWEST_H
 
-/* Followed by a surface's id. The outcome's one commit has that surface's last index. Builds before
- * protocol 5 pass the query to the machine, whose outcome has no commit. */
+/* Followed by a surface's id. The outcome's one commit has that surface's last index. */
 #define MK_QUERY_NEWEST "mosaik.newest.v1"
 
 #endif

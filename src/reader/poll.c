@@ -4,14 +4,10 @@
  * late. An author's query may block or crash a member, so those run it one after the other, unless
  * they know its arguments as harmless. If the answers differ, all members are asked to follow the
  * log and to sign (group/requests/polled.h).
- *
- * One member's answer takes the place of a poll only on evidence that includes an honest member:
- * the protocols of their links. A timeout never causes it.
  */
 #include "reader/poll_int.h"
 
 #include "base/assert.h"
-#include "base/planted.h"
 #include "state/carry.h"
 
 #include <internal/outcome.h>
@@ -28,7 +24,6 @@
     (1500 * MK_MS)                       /* until the others isolate queries (pacing.h, "risk") \
                                           */
 #define POLL_CHANGING_NS (10000 * MK_MS) /* after members have last answered differently */
-#define POLL_OLDER_NS (2500 * MK_MS)     /* that the newer members get, where older ones are many */
 
 /* Transactions with equal versions have one id. A member may have missed or ended an earlier one,
  * whose release would then end a later one. So the client counts them, and releases only the last.
@@ -103,10 +98,8 @@ static void poll_report(struct mk_poll *p, int status, const struct mk_poll_resu
 
     if (status != 0)
         mk_fault_set_effect(&why, MK_EFFECT_NONE);
-    if (p->user != NULL) {
-        p->user->impl = NULL;
-        p->user->cb(p->user, status, result, status != 0 ? &why : NULL);
-    }
+    p->user->impl = NULL;
+    p->user->cb(p->user, status, result, status != 0 ? &why : NULL);
     poll_free(p);
 }
 
@@ -179,42 +172,15 @@ static void poll_conclude(struct mk_poll *p)
     mk_arena_done(&arena);
 }
 
-static void poll_fallback_cb(struct mk_call *call, int status, const struct mk_outcome *outcome,
-                             const struct mk_fault *fault)
-{
-    struct mk_poll *p = mk_container_of(call, struct mk_poll, call);
-
-    poll_report(p, status, &(struct mk_poll_result){outcome, p->fallback}, fault);
-}
-
-static void poll_refuse(struct mk_poll *p, enum mk_vouched why)
+static void poll_refuse(struct mk_poll *p)
 {
     struct mk_fault fault;
 
     mk_fault_for(&fault, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED, "%s: %s",
                  p->o.begins_read ? "no read transaction is possible"
                                   : "the answer cannot be certified",
-                 mk_vouched_reason(why));
+                 mk_vouched_reason(MK_VOUCHED_NOT_DETERMINISTIC));
     poll_fail(p, MK_ENOTSUP, &fault);
-}
-
-static void poll_fall_back(struct mk_poll *p, enum mk_vouched why)
-{
-    struct mk_client *c = p->of->client;
-    const uint64_t left_ms = (mk_sub_sat(p->deadline_ns, poll_now(p)) + MK_MS - 1) / MK_MS;
-    struct mk_fault fault;
-    int rv;
-
-    if (p->o.must_certify) {
-        poll_refuse(p, why);
-        return;
-    }
-    poll_detach(p);
-    p->fallback = why;
-    p->call.cb = poll_fallback_cb;
-    rv = mk_client_query(c, &p->call, mk_buf_bytes(&p->query), MK_READ_LINEAR, (uint32_t)left_ms);
-    if (rv != 0)
-        poll_report(p, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
 }
 
 static const struct mk_poll_member *poll_runner(const struct mk_poll *p)
@@ -378,7 +344,7 @@ static void poll_count(struct mk_poll *p, const struct mk_poll_vote *v, struct m
     if (p->is_decided && !poll_lingers(p))
         poll_conclude(p);
     else if (!p->is_decided && verdict == MK_POLL_NOT_DETERMINISTIC)
-        poll_refuse(p, MK_VOUCHED_NOT_DETERMINISTIC);
+        poll_refuse(p);
     else if (verdict == MK_POLL_DIFFERS && !p->follows && !poll_awaits_repeat(p))
         poll_begin_following(p);
 }
@@ -631,37 +597,21 @@ static bool poll_ask_more(struct mk_poll *p)
     return pending > 0;
 }
 
-static uint64_t poll_older_ns(const struct mk_poll *p)
-{
-    const uint64_t half_ns = (p->deadline_ns - p->began_ns) / 2;
-
-    return p->began_ns + (p->o.must_certify ? half_ns : mk_min(half_ns, POLL_OLDER_NS));
-}
-
-/* So many are older that one is honest. The newer ones still get their chance. */
-static bool poll_lacks_newer(const struct mk_poll *p, size_t older, size_t newer)
-{
-    return older >= (MK_PLANTED(EASY_FALLBACK) ? 1 : p->of->to_forge) &&
-           (newer < mk_votes_needed(p) || poll_now(p) >= poll_older_ns(p) ||
-            MK_PLANTED(EASY_FALLBACK));
-}
-
 /* When it needs its next turn, unless a message comes. */
-static uint64_t poll_deadline_ns(const struct mk_poll *p, bool has_older)
+static uint64_t poll_deadline_ns(const struct mk_poll *p)
 {
-    uint64_t times[MK_ROSTER_MAX + 3] = {p->pause_ns, p->linger_ns,
-                                         has_older ? poll_older_ns(p) : 0};
+    uint64_t times[MK_ROSTER_MAX + 2] = {p->pause_ns, p->linger_ns};
     uint64_t next = p->deadline_ns;
 
     for (unsigned i = 0; i < p->of->n_members; i++)
-        times[3 + i] = p->asks[i].state == MK_ASK_OPEN ? p->asks[i].until_ns : p->asks[i].again_ns;
-    for (size_t i = 0; i < 3 + p->of->n_members; i++)
+        times[2 + i] = p->asks[i].state == MK_ASK_OPEN ? p->asks[i].until_ns : p->asks[i].again_ns;
+    for (size_t i = 0; i < 2 + p->of->n_members; i++)
         next = times[i] > poll_now(p) ? mk_min(next, times[i]) : next;
     return next;
 }
 
 /* Returns its next deadline; UINT64_MAX: it has ended. */
-static uint64_t poll_advance(struct mk_poll *p, size_t older, size_t newer)
+static uint64_t poll_advance(struct mk_poll *p)
 {
     /* A faulty member and an honest one that is behind must not refuse an admitted reader. */
     const bool asks_on = p->failure == 0 || mk_fault_is_gated(&p->said);
@@ -672,10 +622,8 @@ static uint64_t poll_advance(struct mk_poll *p, size_t older, size_t newer)
         poll_expire(p);
     else if (!p->is_decided && !(asks_on && poll_ask_more(p)) && p->failure != 0)
         poll_fail(p, p->failure, &p->said);
-    else if (!p->is_decided && poll_lacks_newer(p, older, newer))
-        poll_fall_back(p, MK_VOUCHED_OLDER_MEMBERS);
     else
-        return poll_deadline_ns(p, older > 0);
+        return poll_deadline_ns(p);
     return UINT64_MAX;
 }
 
@@ -710,15 +658,12 @@ static uint64_t polls_advance_each(struct mk_polls *s)
 {
     const struct mk_client *c = s->client;
     uint64_t next = UINT64_MAX;
-    size_t older, newer;
     struct mk_list *at;
 
-    mk_poll_members_count(s, &older, &newer);
     mk_list_each_of (struct mk_poll, p, &s->all, node)
         mk_list_add_tail(&s->due, &p->due);
     while (c->polls == s && (at = mk_list_pop(&s->due)) != NULL) {
-        const uint64_t due_ns =
-            poll_advance(mk_container_of(at, struct mk_poll, due), older, newer);
+        const uint64_t due_ns = poll_advance(mk_container_of(at, struct mk_poll, due));
 
         next = mk_min(next, due_ns);
     }
@@ -821,7 +766,6 @@ int mk_client_poll(struct mk_client *c, struct mk_polling *user, struct mk_bytes
     p->of = s;
     p->user = user;
     p->o = *o;
-    p->o.must_certify |= o->with_proof || o->begins_read;
     p->id = ++s->ids;
     p->follows = o->begins_read;
     p->began_ns = mk_clock(c->env); /* a callback may have taken long */
@@ -842,9 +786,6 @@ void mk_client_cancel_poll(struct mk_polling *user)
     struct mk_poll *p = user->impl;
 
     user->impl = NULL;
-    p->user = NULL;
-    if (p->of == NULL)
-        return; /* one member has it, and its answer frees it */
     poll_detach(p);
     poll_free(p);
 }

@@ -18,18 +18,16 @@ struct mk_poll_result {
 };
 
 struct mk_polling {
-    /** Exactly once, as mk_call.cb. result is NULL unless the machine has answered or refused, or
-     * the query went to one member. MK_ENOTSUP: `must_certify` was set, and that is not possible.
-     */
+    /** Exactly once, as mk_call.cb. result is NULL unless the machine has answered or refused.
+     * MK_ENOTSUP: honest members answer it differently.     */
     void (*cb)(struct mk_polling *p, int status, const struct mk_poll_result *result,
                const struct mk_fault *fault);
     void *impl;
 };
 
 struct mk_poll_options {
-    bool must_certify; /* else one member answers where honest members cannot certify */
-    bool with_proof;   /* a quorum signs; implies must_certify */
-    bool begins_read;  /* the query is MK_QUERY_READ; implies must_certify */
+    bool with_proof;  /* a quorum signs */
+    bool begins_read; /* the query is MK_QUERY_READ */
     uint32_t timeout_ms;
     const struct mk_read_change *change; /* with begins_read, and no proof; copied; may be NULL */
 };

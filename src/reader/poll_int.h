@@ -64,8 +64,8 @@ struct mk_poll_vote {
 
 struct mk_poll {
     struct mk_list node, due;
-    struct mk_polls *of;     /* NULL once it has gone to one member */
-    struct mk_polling *user; /* NULL: it was cancelled while one member had it */
+    struct mk_polls *of;
+    struct mk_polling *user;
     struct mk_poll_options o;
     struct mk_buf query;
     uint64_t id, began_ns, deadline_ns;
@@ -87,8 +87,6 @@ struct mk_poll {
     int failure;          /* that so many members have given that one is honest; or 0 */
     struct mk_fault said; /* that failure, or why a member waits */
     struct mk_peer said_by;
-    struct mk_call call; /* to one member, in its place */
-    enum mk_vouched fallback;
 };
 
 /* --- poll.c ----------------------------------------------------------------------------------- */
@@ -116,8 +114,6 @@ void mk_poll_member_drop(struct mk_poll_member *m, unsigned close, const char *d
 uint64_t mk_poll_members_retry_ns(struct mk_polls *s);
 /** Has every member refused the client, or lied? */
 bool mk_poll_members_are_hopeless(struct mk_polls *s);
-/** By the protocols of their links. A member that is being dialed for the first time may be new. */
-void mk_poll_members_count(struct mk_polls *s, size_t *ret_older, size_t *ret_newer);
 /** Those of the bits are asked first from now on. */
 void mk_poll_members_prefer(struct mk_polls *s, unsigned members);
 

@@ -78,21 +78,6 @@ bool mk_poll_members_count_for(const struct mk_polls *s, uint64_t epoch)
            epoch >= members_trust(s->client).since;
 }
 
-void mk_poll_members_count(struct mk_polls *s, size_t *ret_older, size_t *ret_newer)
-{
-    struct mk_net *net = s->client->net;
-
-    *ret_older = *ret_newer = 0;
-    for (const struct mk_poll_member *m = s->members; m < s->members + s->n_members; m++) {
-        const struct mk_link *link = mk_net_link(net, &m->peer);
-
-        if (link != NULL && !mk_link_speaks(link, MK_PROTOCOL_POLLS))
-            ++*ret_older;
-        else if (link != NULL || m->conv != NULL || mk_net_first_dial(net, &m->peer))
-            ++*ret_newer;
-    }
-}
-
 bool mk_poll_members_are_hopeless(struct mk_polls *s)
 {
     for (unsigned i = 0; i < s->n_members; i++) {
@@ -210,7 +195,7 @@ bool mk_poll_member_connect(struct mk_poll_member *m)
     if (m->conv != NULL)
         return !m->blocked;
     link = members_is_own(m) ? members_own_link(m) : mk_chooser_link(&m->of->chooser, &m->peer);
-    if (link == NULL || (!members_is_own(m) && !mk_link_speaks(link, MK_PROTOCOL_POLLS)))
+    if (link == NULL)
         return false;
     rv = mk_client_greet(m->of->client, link, &m->conv, &members_conv_cbs, m);
     if (rv != 0) {

@@ -36,15 +36,6 @@ static int signing_ask_time(struct mk_client_call *k)
     return rv;
 }
 
-/* A member that claims an old protocol must not spare the writer the question. */
-bool mk_signing_can_send(struct mk_client_call *k)
-{
-    if (!mk_writer_time_is_needed(k) || mk_link_speaks(k->client->conv->link, MK_PROTOCOL_LIVENESS))
-        return true;
-    mk_writer_time_answered(k, /* is_proven= */ false);
-    return !mk_writer_time_is_needed(k);
-}
-
 /* What is sent again is signed again, but with its first end: with a later one it could be applied
  * a second time once its session is forgotten. */
 static struct mk_write_command signing_command(struct mk_client_call *k)

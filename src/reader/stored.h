@@ -5,7 +5,7 @@
 #include "reader/client.h"
 
 /* As the commit of From::After, all bytes MK_PROBE_BYTE ask for the Welcome alone if more than
- * MK_PROBE_NEAR commits would follow it. Members before protocol 6 send those anyway. */
+ * MK_PROBE_NEAR commits would follow it. */
 #define MK_PROBE_BYTE 0xffu
 #define MK_PROBE_NEAR 16u
 bool mk_from_is_probe(const struct mk_from *from);

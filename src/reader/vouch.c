@@ -41,9 +41,6 @@ static const struct {
     [MK_VOUCHED_CERTIFIED] = {"certified", ""},
     [MK_VOUCHED_TRUSTED] = {"trusted", "one member has answered, as trust = \"all\" allows"},
     [MK_VOUCHED_ONE_MEMBER] = {"one_member", "only one member was asked"},
-    [MK_VOUCHED_OLDER_MEMBERS] =
-        {"older_members",
-         "too many members run a release before 0.7.0, so their owners must upgrade"},
     [MK_VOUCHED_NOT_DETERMINISTIC] = {"not_deterministic",
                                       "the members answer it differently from one state, so the "
                                       "query probably reads a clock or a file"},

@@ -1,6 +1,6 @@
 /* vouch.h - the messages by which several members answer one query (spec/trust.md, "Queries").
  *
- * They travel on "exec" (wire.h), between peers that speak MK_PROTOCOL_POLLS. */
+ * They travel on "exec" (wire.h). */
 #ifndef READER_VOUCH_H
 #define READER_VOUCH_H
 

@@ -52,19 +52,14 @@ MK_ENUM_DEFINE(mk_surface_message, "SurfaceMessage", MK_SURFACE_MESSAGE_TABLE)
 MK_STRUCT_DEFINE(mk_carried_question, "CarriedQuestion", MK_CARRIED_QUESTION_TABLE)
 MK_STRUCT_DEFINE(mk_carried_answer, "CarriedAnswer", MK_CARRIED_ANSWER_TABLE)
 
-struct mk_outcome mk_exec_waiting(const struct mk_link *l, const struct mk_fault *why, bool in_time,
+struct mk_outcome mk_exec_waiting(const struct mk_fault *why, bool in_time,
                                   uint8_t room[MK_EXEC_WAITING_LEN])
 {
     const struct mk_cause_tag tag = mk_cause_tag_of(why);
-    struct mk_outcome o = {.rule = mk_str_of(why->text), .answer = {room, 0}};
 
     room[0] = in_time ? MK_EXEC_IN_TIME : 0;
     memcpy(room + 1, tag.b, sizeof tag.b);
-    if (mk_link_speaks(l, MK_PROTOCOL_CAUSES))
-        o.answer.n = MK_EXEC_WAITING_LEN;
-    else if (in_time && mk_link_speaks(l, MK_PROTOCOL_PROGRESS))
-        o.answer.n = 1;
-    return o;
+    return (struct mk_outcome){.rule = mk_str_of(why->text), .answer = {room, MK_EXEC_WAITING_LEN}};
 }
 
 struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o)

@@ -53,12 +53,12 @@ MK_SEQ_DECLARE(mk_exec_ids, mk_u64)
     F(S, mk_bool, certified)      \
     F(S, mk_signed_write, write)
 MK_STRUCT_DECLARE(mk_exec_write, MK_EXEC_WRITE_TABLE)
-/* From protocol 5 on, before a writer chooses an end: is machine time far ahead of this clock? */
+/* Before a writer chooses an end: is machine time far ahead of this clock? */
 #define MK_EXEC_TIME_TABLE(F, S) \
     F(S, mk_u64, id)             \
     F(S, mk_u64, wall_ms)
 MK_STRUCT_DECLARE(mk_exec_time, MK_EXEC_TIME_TABLE)
-/* From protocol 8 on, Direct is a certified Write that also gets MK_EXEC_STEP_SIGNED. The other
+/* Direct is a certified Write that also gets MK_EXEC_STEP_SIGNED. The other
  * members are sent the same as Copy, which gets only that step, or a step 5. */
 #define MK_EXEC_REQUEST_TABLE(F, S)            \
     F(S, Execute, 0, mk_exec_command, execute) \
@@ -91,14 +91,12 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
  * answer, id 0: commands of this conversation are passed on to the leader, whose peer id is
  * outcome.answer; asking there saves a round trip. It is only advice. */
-/* The first byte of a step 0's answer, from protocol 4 on, while the paths between members explain
- * the wait. From protocol 8 on that byte is otherwise 0, and the tag of the wait's cause follows.
- */
+/* The first byte of a step 0's answer while the paths between members explain the wait, and
+ * otherwise 0. The tag of the wait's cause follows. */
 #define MK_EXEC_IN_TIME 1u
 #define MK_EXEC_WAITING_LEN (1 + MK_CAUSE_TAG_LEN)
-struct mk_link;
-/** The outcome of a step 0 for that link. It is lent from why and room. */
-struct mk_outcome mk_exec_waiting(const struct mk_link *l, const struct mk_fault *why, bool in_time,
+/** The outcome of a step 0. It is lent from why and room. */
+struct mk_outcome mk_exec_waiting(const struct mk_fault *why, bool in_time,
                                   uint8_t room[MK_EXEC_WAITING_LEN]);
 /** What a step 0 says that it waits for. */
 struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
@@ -110,22 +108,21 @@ struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 /* One proof for the signed commands whose steps 2 follow it, and have none of their own. Either its
  * links are their receipts, or its certificate covers their commits to another surface. */
 #define MK_EXEC_STEP_PROOF 6u
-/* Answers Time. With the rule below, a step 6 with a recent head came first. Members up to 0.5.0
- * give no rule, and send that head only if it is ahead of the writer. MK_ETIMEDOUT: ask again.
- * MK_EREFUSED, from protocol 8 on: this member would turn the writer's commands away. */
+/* Answers Time. With the rule below, a step 6 with a recent head came first. MK_ETIMEDOUT: ask
+ * again. MK_EREFUSED: this member would turn the writer's commands away. */
 #define MK_EXEC_STEP_TIME 7u
 #define MK_TIME_PROVEN "proven"
-/* From protocol 5 on, in the place of an unsigned command's step 2, and without proofs: those of
+/* In the place of an unsigned command's step 2, and without proofs: those of
  * the last step 2 that had any cover its commits too. */
 #define MK_EXEC_STEP_SHARED 8u
 /* Before an unsigned command's step 2 whose proofs are too long, and so are left out: one piece of
  * the links from its first commit on a surface to the certificate. A piece begins at the commit at
  * which the last one ended. Its id is 0, so a client that does not know this step ignores it. */
 #define MK_EXEC_STEP_PIECE 9u
-/* From protocol 6 on, just before a query of an author's runs. The answer is the query's deadline
+/* Just before a query of an author's runs. The answer is the query's deadline
  * in ms as a varint, and a byte that is 1 if such a query has been quick here (reader/begun.c). */
 #define MK_EXEC_STEP_BEGUN 10u
-/* From protocol 8 on, before a refusal for lack of room. The answer has the peer ids of the members
+/* Before a refusal for lack of room. The answer has the peer ids of the members
  * to which this one has no link. */
 #define MK_EXEC_STEP_ABSENT 11u
 /* Answers a Poll (vouch.h), once or more often. The answer is pc(Vouch). A step 1 ends a Poll with
@@ -133,7 +130,7 @@ struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 #define MK_EXEC_STEP_VOUCH 12u
 /* Once on a conversation, with id 0: queries here are an author's, so MK_POLL_DEFER holds them. */
 #define MK_EXEC_STEP_DEFERS 13u
-/* From protocol 8 on, before the refusal of a skipped or paused command. The answer is one byte,
+/* Before the refusal of a skipped or paused command. The answer is one byte,
  * an enum mk_run_cause, and the id of a member that stopped the rule for that cause. */
 #define MK_EXEC_STEP_LIMIT 14u
 /* With id 0. The answer is pc(ExecOutcomes). The first proof is of their receipts, and the others
@@ -165,7 +162,7 @@ MK_STRUCT_DECLARE(mk_exec_answer, MK_EXEC_ANSWER_TABLE)
     F(S, mk_u64, index)           \
     F(S, mk_id, commit)
 MK_STRUCT_DECLARE(mk_from_after, MK_FROM_AFTER_TABLE)
-/* From protocol 8 on: Lookups or Ranges in a read transaction (vouch.h). A member that does not
+/* Lookups or Ranges in a read transaction (vouch.h). A member that does not
  * hold it closes with MK_CLOSE_NOT_FOUND. */
 #define MK_FROM_HELD_TABLE(F, S) \
     F(S, mk_id, transaction)     \
@@ -255,7 +252,7 @@ MK_STRUCT_DECLARE(mk_found, MK_FOUND_TABLE)
     F(S, mk_range_proof, proof)
 MK_STRUCT_DECLARE(mk_found_range, MK_FOUND_RANGE_TABLE)
 
-/* From protocol 3 on, in the place of Found once a retirement is in effect: the marker, which is
+/* In the place of Found once a retirement is in effect: the marker, which is
  * the certified head's commit and continues `before`. */
 #define MK_GONE_TABLE(F, S) \
     F(S, mk_u64, id)        \
@@ -264,7 +261,7 @@ MK_STRUCT_DECLARE(mk_found_range, MK_FOUND_RANGE_TABLE)
     F(S, mk_certificate, certificate)
 MK_STRUCT_DECLARE(mk_gone, MK_GONE_TABLE)
 
-/* From protocol 6 on (spec/erasure.md). In the place of Records: a stream's erased commit. */
+/* In the place of Records: a stream's erased commit (spec/erasure.md). */
 #define MK_ERASED_RECORD_TABLE(F, S) \
     F(S, mk_u64, index)              \
     F(S, mk_id, payload) /* its hash */

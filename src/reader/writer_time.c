@@ -94,7 +94,7 @@ static bool writer_time_has_no_other(struct mk_client_call *k)
     return now >= k->alone_ns + mk_min(SECOND_MEMBER_MS, k->timeout_ms / 4) * MK_MS;
 }
 
-/* Members up to 0.5.0 prove no time to a writer that is ahead, which leaves it its own clock. */
+/* Members that prove no time, as those of a retired committee, leave a writer its own clock. */
 void mk_writer_time_answered(struct mk_client_call *k, bool is_proven)
 {
     struct mk_client *c = k->client;

@@ -24,7 +24,6 @@ from tap import PATIENCE, play, until
 READ_PROOF = os.path.abspath(sys.argv[2])
 LIE = 777
 MISSING = '{"account": 20000}'
-CLAIM = "is one member's claim"
 CERTIFIED = {'answer': OPENING, 'certified': True, 'vouched': 'certified'}
 
 
@@ -92,7 +91,7 @@ def outvoted(h: FourHosts) -> None:
     until(heard_both, 'the edited program to answer')
     for _ in range(12):
         assert answer('balance', IDLE) == CERTIFIED | {'certified': False} and answer('balance', IDLE, '--certified') == CERTIFIED
-        assert (ran := call('balance', MISSING)).status == 1 and 'no such account' in ran.err and CLAIM not in ran.err, ran
+        assert (ran := call('balance', MISSING)).status == 1 and 'no such account' in ran.err, ran
     assert answer('move', '{"payer": 1, "payee": 2}', *OPERATOR) == CERTIFIED | {'answer': None}
 
 

@@ -54,7 +54,7 @@ def within_limit(texts: list[str]) -> list[str]:
 
 
 def older_forms() -> list[str]:
-    table = (ROOT / 'src/base/older_errors.c').read_text(encoding='utf-8')
+    table = (ROOT / 'src/base/past/older_errors.c').read_text(encoding='utf-8')
     forms = [joined(found, {}) for found in re.findall(rf'((?:{LITERAL}\s*)+),\s*MK_CAUSE_', table)]
     return [form.replace('%', '%%').replace('*', '%s').replace('#', '%u').replace('@', 'Issuer') for form in forms]
 

@@ -2,7 +2,7 @@
 """A committee of real processes is rotated to a second one, which retires; with signatures made
 elsewhere for its Deployment, its roster and its marker.
 
-  live_retire.py PROGRAM PROGRAM-OF-THE-PROTOCOL-BEFORE
+  live_retire.py PROGRAM
 
 The cases run in order. Speaks TAP.
 """
@@ -17,7 +17,6 @@ sys.dont_write_bytecode = True
 from live_bed import PROGRAM, answered, ask, checked, run
 from tap import PATIENCE, free_port, play, until
 
-BEFORE = os.path.abspath(sys.argv[2])
 WAIT = ('--timeout', str(PATIENCE - 10))
 OPERATOR = ('--key', 'operator.key')
 FAR = '2100-01-01T01:00:00+01:00'
@@ -150,12 +149,9 @@ def ended(b):
             fails(answered(*read.split(), *way, *WAIT), 1, 'retired')
 
 
-def earlier_build(b):
-    """a client of an earlier protocol is told too, and the log replays"""
+def replayed(b):
+    """the log replays"""
     b.kill('r')
-    p = subprocess.run([BEFORE, *'collection get new.toml board map notes k'.split(), *WAIT],
-                       capture_output=True, text=True, timeout=PATIENCE)
-    assert p.returncode != 0 and 'retired' in p.stderr, p
     b.kill('c')
     pathlib.Path('c.toml').rename('node.toml')
     checked('replay', '--snapshots', '.')
@@ -166,7 +162,7 @@ def main():
         os.chdir(folder)
         b = Boards()
         try:
-            return play((mistakes, deployed, rotated, followed, reseated, ended, earlier_build), b, go_on=False)
+            return play((mistakes, deployed, rotated, followed, reseated, ended, replayed), b, go_on=False)
         finally:
             b.kill(b.running)
 

@@ -52,7 +52,7 @@ live_tests = {
   'quorum': [ages[2]],
   'removal': [],
   'replicas': [],
-  'retire': [ages[0]],
+  'retire': [],
   'switch_race': [ages[2]],
   'roster_changes': [],
   'rosters': [],

@@ -321,12 +321,6 @@ struct mk_path mk_link_path(const struct mk_link *l)
     return (struct mk_path){.kind = MK_PATH_DIRECT};
 }
 
-bool mk_link_speaks(const struct mk_link *l, unsigned protocol)
-{
-    (void)l;
-    return protocol < MK_PROTOCOL_RELAY;
-}
-
 bool mk_dial_waits(const struct mk_dial *d, char ret[MK_REASON_MAX])
 {
     (void)d;

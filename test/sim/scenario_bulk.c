@@ -104,18 +104,6 @@ static void test_a_copy_on_a_slow_line(void **state)
     cluster_free(c);
 }
 
-static void test_older_members_keep_their_window(void **state)
-{
-    struct cluster *c = ready((struct cluster_options){.seed = 3403, .old = 7});
-    unsigned left;
-
-    (void)state;
-    fill_map(c, 6);
-    copy_ms(c, 160, 0, &left);
-    assert_int_equal(left, 0); /* more credit would have ended the link */
-    cluster_free(c);
-}
-
 /* --- snapshots ----------------------------------------------------------------------------- */
 
 struct away {
@@ -149,10 +137,9 @@ static bool has_installed(void *arg)
 }
 
 /* A member is away until the others have a snapshot of about twice `mib`, with the history. */
-static struct away away(uint64_t seed, unsigned mib, unsigned old)
+static struct away away(uint64_t seed, unsigned mib)
 {
-    struct cluster *c =
-        ready((struct cluster_options){.seed = seed, .old = old, .snapshot_entries = 100});
+    struct cluster *c = ready((struct cluster_options){.seed = seed, .snapshot_entries = 100});
     struct away x = {c, cluster_follower(c)};
 
     world_kill(c->w, x.i);
@@ -178,7 +165,7 @@ static void finish(struct away *x)
 
 static void test_a_snapshot_and_the_log_behind_it_fill_the_line(void **state)
 {
-    struct away x = away(3410, 10, 0);
+    struct away x = away(3410, 10);
     char *command = mk_alloc(120001);
     uint64_t began;
 
@@ -195,26 +182,23 @@ static void test_a_snapshot_and_the_log_behind_it_fill_the_line(void **state)
     finish(&x);
 }
 
-/* A chunk takes 13 s. It arrives between older builds too, where some may be sent twice. */
+/* A chunk takes 13 s. */
 static void test_a_snapshot_on_a_slow_line(void **state)
 {
-    (void)state;
-    for (unsigned old = 0; old < 2; old++) {
-        struct away x = away(3411, 1, old * 7);
-        struct away leader = {x.c, (unsigned)cluster_leader(x.c)};
+    struct away x = away(3411, 1);
+    struct away leader = {x.c, (unsigned)cluster_leader(x.c)};
 
-        come_back(&x, 80, 20000);
-        assert_true(world_run_until(x.c->w, has_installed, &x, 120000));
-        if (old == 0)
-            assert_int_equal(stats(&leader).given_bytes, stats(&x).fetched_bytes);
-        finish(&x);
-    }
+    (void)state;
+    come_back(&x, 80, 20000);
+    assert_true(world_run_until(x.c->w, has_installed, &x, 120000));
+    assert_int_equal(stats(&leader).given_bytes, stats(&x).fetched_bytes);
+    finish(&x);
 }
 
 /* Raft's messages pass the chunks: the giver's group conversation has nothing waiting. */
 static void test_chunks_do_not_hold_up_their_group(void **state)
 {
-    struct away x = away(3412, 3, 0);
+    struct away x = away(3412, 3);
     struct away leader = {x.c, (unsigned)cluster_leader(x.c)};
     const struct mk_member *m;
 
@@ -232,7 +216,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_copy_fills_the_line),
         cmocka_unit_test(test_a_copy_on_a_slow_line),
-        cmocka_unit_test(test_older_members_keep_their_window),
         cmocka_unit_test(test_a_snapshot_and_the_log_behind_it_fill_the_line),
         cmocka_unit_test(test_a_snapshot_on_a_slow_line),
         cmocka_unit_test(test_chunks_do_not_hold_up_their_group),

@@ -263,23 +263,6 @@ static void test_a_member_that_stops_holds_up_nobody(void **state)
     }
 }
 
-/* Such a client would never split it. */
-static void test_a_large_write_is_taken_on_a_link_of_protocol_6(void **state)
-{
-    uint64_t before;
-
-    (void)state;
-    begin((struct cluster_options){.seed = 9525, .old = 15, .old_protocol = 6});
-    (void)mean_write_ms(caller(), SLOW);
-    scene.stops = true;
-    before = mk_state_index(cluster_group(scene.c, 0)->st);
-    flood(scene.callers[0], SLOW, 40);
-    assert_true(world_run_until(scene.c->w, has_no_calls, NULL, 10000));
-    assert_int_equal(scene.n_answers, 40);
-    assert_in_range(mk_state_index(cluster_group(scene.c, 0)->st) - before, 1, 39);
-    end();
-}
-
 static void test_the_operator_and_drivers_do_not_wait_for_their_turn(void **state)
 {
     const struct mk_key key = key_of(CALLERS_MAX - 1);
@@ -332,7 +315,6 @@ int main(void)
         cmocka_unit_test(test_patient_callers_are_all_served_at_the_rate_of_the_rule),
         cmocka_unit_test(test_a_flooding_caller_delays_only_itself),
         cmocka_unit_test(test_a_member_that_stops_holds_up_nobody),
-        cmocka_unit_test(test_a_large_write_is_taken_on_a_link_of_protocol_6),
         cmocka_unit_test(test_the_operator_and_drivers_do_not_wait_for_their_turn),
         cmocka_unit_test(test_quick_commands_wait_only_until_their_rule_is_timed),
     };

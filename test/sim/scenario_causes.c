@@ -10,8 +10,6 @@
 #include <internal/code.h>
 #include <internal/unsent.h>
 
-#define ALL_OLD 0xfU
-
 static struct bed {
     struct issuer issuer;
     struct cluster *c;
@@ -27,12 +25,11 @@ static bool note_carried(struct mk_client_report *r)
 }
 
 /* exp_s 0: the writer has no ticket. */
-static void begin(enum mk_trust_rule trust, bool gates_readers, unsigned old, uint64_t exp_s)
+static void begin(enum mk_trust_rule trust, bool gates_readers, uint64_t exp_s)
 {
     bed = (struct bed){0};
     issuer_open(&bed.issuer, gates_readers);
     bed.issuer.trust = trust;
-    bed.issuer.old = old;
     bed.c = issuer_committee(&bed.issuer, 7);
     world_run(bed.c->w, 5000);
     bed.x = outsider_new(bed.c, &bed.issuer, exp_s > 0 ? WALL_START_S + exp_s : 0);
@@ -57,15 +54,13 @@ static void expect(int status, enum mk_cause cause, enum mk_effect effect)
 static void test_the_acl_gives_its_cause_to_a_writer(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < 8; i++) {
+    for (unsigned i = 0; i < 4; i++) {
         const enum mk_trust_rule trust = i & 1 ? MK_TRUST_MAJORITY : MK_TRUST_ALL;
-        const bool gates_readers = i & 2, is_old = i & 4;
-        /* Older members let it sign the command, and cannot cancel that. */
-        const bool is_signed = trust != MK_TRUST_ALL && is_old && !gates_readers;
+        const bool gates_readers = i & 2;
 
-        begin(trust, gates_readers, is_old ? ALL_OLD : 0, 0);
+        begin(trust, gates_readers, 0);
         assert_int_equal(outsider_execute(bed.x, "tick 1"), MK_EREFUSED);
-        expect(MK_EREFUSED, MK_CAUSE_NO_TICKET, is_signed ? MK_EFFECT_UNKNOWN : MK_EFFECT_NONE);
+        expect(MK_EREFUSED, MK_CAUSE_NO_TICKET, MK_EFFECT_NONE);
         assert_int_equal(mk_fault_words(&bed.x->fault).n, 0);
         end();
     }
@@ -74,11 +69,10 @@ static void test_the_acl_gives_its_cause_to_a_writer(void **state)
 static void test_the_acl_gives_its_cause_to_a_reader(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < 4; i++) {
-        const bool has_expired = i & 1;
+    for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
         const enum mk_cause cause = has_expired ? MK_CAUSE_NOT_ADMITTED : MK_CAUSE_NO_TICKET;
 
-        begin(MK_TRUST_ALL, /* gates_readers= */ true, i & 2 ? ALL_OLD : 0, has_expired ? 1 : 0);
+        begin(MK_TRUST_ALL, /* gates_readers= */ true, has_expired ? 1 : 0);
         assert_int_equal(outsider_query(bed.x, "get a"), MK_EREFUSED);
         expect(MK_EREFUSED, cause, MK_EFFECT_NONE);
         outsider_follow(bed.x);
@@ -109,7 +103,7 @@ static void test_the_words_of_a_rule_do_not_steer_the_client(void **state)
 
     (void)state;
     for (unsigned is_signed = 0; is_signed < 2; is_signed++) {
-        begin(is_signed ? MK_TRUST_MAJORITY : MK_TRUST_ALL, /* gates_readers= */ false, 0, DAY_S);
+        begin(is_signed ? MK_TRUST_MAJORITY : MK_TRUST_ALL, /* gates_readers= */ false, DAY_S);
         for (size_t i = 0; i < MK_COUNT(words); i++) {
             const uint64_t began_ms = world_time(bed.c->w);
 
@@ -129,7 +123,7 @@ static void test_the_words_of_a_rule_do_not_steer_the_client(void **state)
 static void test_a_command_that_was_not_sent_is_not_applied(void **state)
 {
     (void)state;
-    begin(MK_TRUST_ALL, /* gates_readers= */ false, 0, DAY_S);
+    begin(MK_TRUST_ALL, /* gates_readers= */ false, DAY_S);
     for (unsigned i = 0; i < bed.c->n; i++)
         world_kill(bed.c->w, i);
     world_run(bed.c->w, 1000);
@@ -143,7 +137,7 @@ static void test_without_a_majority_only_a_sent_command_may_be_applied(void **st
 {
     (void)state;
     for (unsigned is_signed = 0; is_signed < 2; is_signed++) {
-        begin(is_signed ? MK_TRUST_MAJORITY : MK_TRUST_ALL, /* gates_readers= */ false, 0, DAY_S);
+        begin(is_signed ? MK_TRUST_MAJORITY : MK_TRUST_ALL, /* gates_readers= */ false, DAY_S);
         for (unsigned i = 1; i < bed.c->n; i++)
             world_kill(bed.c->w, i);
         world_run(bed.c->w, 600000);

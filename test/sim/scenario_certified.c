@@ -45,7 +45,7 @@ static void tap_message(struct mk_conv *conv, struct mk_bytes bytes)
 }
 
 /* A tapped client of the leader of four, in one room. */
-static struct reader *begin(enum mk_trust_rule trust, uint16_t protocol)
+static struct reader *begin(enum mk_trust_rule trust)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = 1, .n = 4, .trust = trust});
     struct reader *r;
@@ -55,7 +55,6 @@ static struct reader *begin(enum mk_trust_rule trust, uint16_t protocol)
         world_disk_speed(c->w, i, 900, 900);
     assert_true(cluster_until_ready(c, 10000));
     r = reader_new(c, READER_NODE);
-    r->net->protocols.newest = protocol;
     assert_int_equal(reader_execute(r, calls, "set a 1", MK_WANT_CERTIFIED), 0);
     world_run(c->w, 1500);
     assert_int_equal(reader_execute(r, calls, "set a 2", MK_WANT_CERTIFIED), 0);
@@ -108,7 +107,7 @@ static void write_from(struct reader *r, unsigned first)
 
 static void test_a_batch_needs_one_proof_for_each_surface(void **state)
 {
-    struct reader *r = begin(MK_TRUST_ALL, MK_PROTOCOL_NEWEST);
+    struct reader *r = begin(MK_TRUST_ALL);
 
     (void)state;
     start(r, 0, MK_WANT_CERTIFIED);
@@ -123,20 +122,9 @@ static void test_a_batch_needs_one_proof_for_each_surface(void **state)
     end(r);
 }
 
-static void test_an_older_client_gets_a_proof_for_each_command(void **state)
-{
-    struct reader *r = begin(MK_TRUST_ALL, 4);
-
-    (void)state;
-    write_from(r, 0);
-    assert_int_equal(tap.steps[2], CALLS);
-    assert_int_equal(r->n_said, 0);
-    end(r);
-}
-
 static void test_the_proof_of_an_expired_call_is_shared(void **state)
 {
-    struct reader *r = begin(MK_TRUST_ALL, MK_PROTOCOL_NEWEST);
+    struct reader *r = begin(MK_TRUST_ALL);
 
     (void)state;
     reader_start(r, calls, "set a 3", MK_WANT_CERTIFIED, 1);
@@ -182,7 +170,7 @@ static void test_an_uncovered_answer_sends_the_client_elsewhere(void **state)
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(changes); i++) {
-        struct reader *r = begin(MK_TRUST_ALL, MK_PROTOCOL_NEWEST);
+        struct reader *r = begin(MK_TRUST_ALL);
 
         tap.change = changes[i];
         write_from(r, 0);
@@ -205,7 +193,7 @@ static void start_alone(struct reader *r, unsigned i, enum mk_want want)
 /* Of the leader, in twelve milliseconds with so many writes in each. */
 static uint64_t count_batches(unsigned writes, enum mk_want want)
 {
-    struct reader *r = begin(MK_TRUST_MAJORITY, MK_PROTOCOL_NEWEST);
+    struct reader *r = begin(MK_TRUST_MAJORITY);
     const struct mk_group *g = leader_of(r);
     uint64_t n = 0;
 
@@ -232,7 +220,7 @@ static void test_only_certified_writes_wait_for_the_batch_before(void **state)
 
 static void test_writes_commit_and_say_so_while_no_certificate_comes(void **state)
 {
-    struct reader *r = begin(MK_TRUST_MAJORITY, MK_PROTOCOL_NEWEST);
+    struct reader *r = begin(MK_TRUST_MAJORITY);
 
     (void)state;
     for (unsigned i = 0; i < r->c->n; i++)
@@ -251,7 +239,7 @@ static void test_writes_commit_and_say_so_while_no_certificate_comes(void **stat
 
 static void test_a_client_that_moves_leaves_no_interest_behind(void **state)
 {
-    struct reader *r = begin(MK_TRUST_ALL, MK_PROTOCOL_NEWEST);
+    struct reader *r = begin(MK_TRUST_ALL);
     const unsigned follower = cluster_follower(r->c);
 
     (void)state;
@@ -270,7 +258,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_batch_needs_one_proof_for_each_surface),
-        cmocka_unit_test(test_an_older_client_gets_a_proof_for_each_command),
         cmocka_unit_test(test_the_proof_of_an_expired_call_is_shared),
         cmocka_unit_test(test_an_uncovered_answer_sends_the_client_elsewhere),
         RAFT_ONLY(test_only_certified_writes_wait_for_the_batch_before),

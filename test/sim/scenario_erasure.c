@@ -373,16 +373,6 @@ static void test_a_replica_drops_it(void **state)
     cluster_free(c);
 }
 
-static void test_an_old_member_prevents_it(void **state)
-{
-    struct cluster *c =
-        cluster_with_secret((struct cluster_options){.seed = 11, .old = 4, .old_protocol = 5});
-
-    (void)state;
-    assert_int_equal(cluster_command(c, 0, "erase 2", 5000), MK_EREFUSED);
-    cluster_free(c);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,7 +381,6 @@ int main(void)
         cmocka_unit_test(test_a_new_member_never_has_it),
         cmocka_unit_test(test_a_burst_costs_few_snapshots),
         cmocka_unit_test(test_a_replica_drops_it),
-        cmocka_unit_test(test_an_old_member_prevents_it),
         cmocka_unit_test(test_simplex_never_logs_a_queued_copy_again),
         cmocka_unit_test(test_a_skipped_block_is_purged),
     };

@@ -199,19 +199,6 @@ static void test_a_copy_with_evidence_of_a_conflict_stays(void **state)
     bed_free(b);
 }
 
-static void test_a_copy_that_has_met_an_older_release_stays_for_a_day(void **state)
-{
-    struct bed *b = carried();
-
-    (void)state;
-    assert_int_equal(mk_store_put(bed_group(b, 0, 0)->disk, NULL, "met-older", MK_BYTES("\1", 1)),
-                     0);
-    assert_false(frees(b, 0, 0, 0));
-    pass_time(b, MK_FREED_OLDER_MS);
-    assert_true(frees(b, 0, 0, 0));
-    bed_free(b);
-}
-
 /* --- logs that are kept ----------------------------------------------------------------------- */
 
 static bool deletes(struct bed *b, unsigned member, unsigned deployment)
@@ -677,7 +664,6 @@ int main(void)
         cmocka_unit_test(test_a_copy_stays_while_its_successor_has_no_leader),
         cmocka_unit_test(test_a_copy_stays_while_its_successor_may_skip_an_input),
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
-        cmocka_unit_test(test_a_copy_that_has_met_an_older_release_stays_for_a_day),
         cmocka_unit_test(test_a_kept_log_takes_no_memory_and_lasts_a_day_through_crashes),
         cmocka_unit_test(test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_room),
         cmocka_unit_test(test_a_log_with_a_large_snapshot_is_not_kept),

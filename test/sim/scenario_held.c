@@ -509,19 +509,6 @@ static void test_a_scan_goes_on_when_its_transaction_ends(void **state)
     assert_false(scan_is_of_one_version(restart_all, MK_CAUSE_TRANSACTION_ENDED));
 }
 
-static void test_older_members_serve_a_scan_but_no_transaction(void **state)
-{
-    struct mk_read_transaction *t;
-
-    (void)state;
-    bed_open(
-        (struct cluster_options){.seed = 160, .old = 7, .old_protocol = MK_PROTOCOL_POLLS - 1});
-    assert_int_equal(
-        mk_read_begin_wait(bed_bond(0), &t, &(struct mk_read_request){BED_MS}, &bed.fault),
-        MK_ENOTSUP);
-    assert_false(scan_is_of_one_version(write_again, MK_CAUSE_NOT_CERTIFIED));
-}
-
 /* Sends KEEP to every member that the writer talks to, as if its ticket allowed only that. */
 static void keep_as_writer(const struct mk_id *transaction, bool may_read)
 {
@@ -595,7 +582,6 @@ int main(int argc, char **argv)
         BED_TEST(test_a_transaction_can_be_ended_after_its_bond),
         BED_TEST(test_a_scan_stays_in_one_transaction),
         BED_TEST(test_a_scan_goes_on_when_its_transaction_ends),
-        BED_TEST(test_older_members_serve_a_scan_but_no_transaction),
         BED_TEST(test_only_a_reader_can_keep_a_transaction),
         BED_TEST(test_a_scan_needs_no_majority),
     };

@@ -31,6 +31,7 @@ static struct bed {
     uint64_t withheld; /* kinds of message, as bits */
     unsigned unaware;  /* members that are sent no inputs, as bits */
     uint64_t number;
+    struct mk_conv *chunks; /* of the liar */
 } bed;
 
 static struct mk_sx *driver(unsigned member)
@@ -174,6 +175,22 @@ static void floods_its_links(void)
             (void)mk_member_send(g->members.v[i], &msg);
 }
 
+static void discard_chunk(struct mk_conv *c, struct mk_bytes chunk)
+{
+    mk_conv_consumed(c, chunk.n);
+}
+
+static void ask_for_chunk(const struct mk_member *m, const struct mk_snap_want *want)
+{
+    static const struct mk_conv_cbs cbs = {.message = discard_chunk};
+
+    if (bed.chunks == NULL)
+        assert_int_equal(mk_conv_open(m->conv->link, &bed.chunks, "snapshot",
+                                      MK_ID_BYTES(&bed.c->deployment), &cbs, NULL),
+                         0);
+    (void)mk_conv_send_datum(bed.chunks, &mk_snap_want_type, want); /* it asks again anyway */
+}
+
 static void fetches_for_ever(void)
 {
     const struct mk_sx *x = driver(LIAR);
@@ -186,8 +203,7 @@ static void fetches_for_ever(void)
     if (world_time(bed.c->w) % 10 == 0 && want.index == 0)
         (void)mk_sx_send(m, &fetch);
     else if (world_time(bed.c->w) % 10 == 0)
-        (void)mk_member_send(
-            m, &(struct mk_member_message){mk_member_message_SnapWant, .u.snap_want = want});
+        ask_for_chunk(m, &want);
 }
 
 /* --- the committee ---------------------------------------------------------------------------- */

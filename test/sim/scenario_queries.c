@@ -343,23 +343,6 @@ static void test_a_member_cannot_name_a_sender(void **state)
     cluster_free(c);
 }
 
-static void test_a_query_through_an_older_member_has_no_sender(void **state)
-{
-    struct cluster *c = begin((struct cluster_options){.seed = 7324, .old = 4, .old_protocol = 5});
-    struct outsider *x;
-
-    (void)state;
-    (void)mk_group_transfer(cluster_group(c, (unsigned)cluster_leader(c)), &c->peers[0]);
-    world_run(c->w, 1000);
-    assert_int_equal(cluster_leader(c), 0);
-    x = stranger_at(2);
-    ask(x, "w 0", MK_READ_LINEAR, 5000);
-    assert_int_equal(outcome(x), 0);
-    assert_int_equal(scene.member, 0);
-    assert_false(scene.has_sender);
-    end(x);
-}
-
 static void test_reads_at_followers_are_linearizable(void **state)
 {
     (void)state;
@@ -515,7 +498,6 @@ int main(void)
         cmocka_unit_test(test_a_clients_other_calls_leave_the_blocked_member),
         cmocka_unit_test(test_the_sender_is_the_peer_of_the_link),
         cmocka_unit_test(test_a_member_cannot_name_a_sender),
-        cmocka_unit_test(test_a_query_through_an_older_member_has_no_sender),
         cmocka_unit_test(test_reads_at_followers_are_linearizable),
         cmocka_unit_test(test_a_flood_of_slow_queries_leaves_writes_and_quick_queries),
         cmocka_unit_test(test_a_resting_rule_serves_those_for_whom_it_was_quick),

@@ -149,30 +149,12 @@ static void test_it_outlasts_snapshots_power_cuts_and_members(void **state)
     }
 }
 
-static void test_it_waits_for_the_last_member_of_an_earlier_build(void **state)
-{
-    struct cluster *c = running((struct cluster_options){.seed = 3, .old = 4});
-    struct mk_retirement_marker m = coa_operator_exit(coa_at_timestamp(1));
-
-    (void)state;
-    assert_int_equal(retire(c, m, 2), MK_ENOTSUP);
-    assert_int_equal(cluster_set(c, "k", "w", 3000), 0);
-    c->old = 0;
-    world_kill(c->w, 2);
-    world_restart(c->w, 2);
-    world_run(c->w, 5000);
-    assert_int_equal(retire(c, m, 2), 0);
-    assert_newcomer_told(reader_new(c, READER_NODE));
-    cluster_free(c);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_majority_retires_it_once),
         cmocka_unit_test(test_keys_are_read_until_it_takes_effect),
         cmocka_unit_test(test_it_outlasts_snapshots_power_cuts_and_members),
-        cmocka_unit_test(test_it_waits_for_the_last_member_of_an_earlier_build),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

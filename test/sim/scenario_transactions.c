@@ -286,30 +286,6 @@ static void test_without_a_majority_the_outcome_is_called_unknown(void **state)
     assert_non_null(strstr(agents->fault.text, "unknown whether it was committed"));
 }
 
-/* An old committee that has rested for over an hour drops all sessions, however fresh, when machine
- * time catches up. The session in which it refused the transaction is among them. */
-static void test_an_early_transaction_commits_after_the_upgrade(void **state)
-{
-    (void)state;
-    shelf = shelf_new_old(1200);
-    memset(agents, 0, sizeof agents);
-    world_run(shelf->w, 67 * 60000);
-    agents->network = shelf_agent(shelf, SHELF_MEMBERS, false, &agents->bond);
-    agent_increment(agents);
-    assert_int_equal(mk_request_status(agent_wait(agents), &agents->fault), MK_ENOTSUP);
-    for (unsigned i = 0; i < SHELF_MEMBERS; i++) {
-        shelf->old &= ~(1u << i);
-        world_kill(shelf->w, i);
-        world_restart(shelf->w, i);
-        world_run(shelf->w, 5000);
-    }
-    agent_increment(agents);
-    if (agent_wait(agents) != 0)
-        fail_msg("%s", agents->fault.text);
-    assert_true(agents->succeeded);
-    assert_int_equal(agents->value, 1);
-}
-
 int main(void)
 {
 #define ON_SHELF(test) cmocka_unit_test_setup_teardown(test, shelf_up, shelf_down)
@@ -320,7 +296,6 @@ int main(void)
         ON_SHELF(test_a_holder_that_is_cut_off_doubts_before_the_next_one_leads),
         ON_SHELF(test_of_rivals_one_wins_whoever_crashes),
         ON_SHELF(test_without_a_majority_the_outcome_is_called_unknown),
-        cmocka_unit_test_teardown(test_an_early_transaction_commits_after_the_upgrade, shelf_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

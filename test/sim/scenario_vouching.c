@@ -9,7 +9,6 @@
 
 #include <mosaik/values.h>
 
-#define OLDER (MK_PROTOCOL_POLLS - 1)
 #define DISSENT "answer"
 
 enum committee { DEFAULT_TRUST, SIMPLEX, MAJORITY_ON_RAFT, COMMITTEES };
@@ -139,71 +138,6 @@ static void test_a_refusal_is_certified_and_provable(void **state)
         assert_non_null(strstr(expect_proof(NULL, "what", MK_EMALFORMED).refusal.text, "no such"));
         (void)bed_close(state);
     }
-}
-
-static void test_older_members_cause_a_fallback_only_if_too_few_are_newer(void **state)
-{
-    for (unsigned older = 1; older <= 4; older++) {
-        bed_open((struct cluster_options){.seed = 40 + older,
-                                          .n = 4,
-                                          .trust = MK_TRUST_MAJORITY,
-                                          .old = (1u << older) - 1,
-                                          .old_protocol = OLDER});
-        (void)expect("get a", MK_QUERY_BY_TRUST, "1",
-                     older <= 2 ? MK_VOUCHED_CERTIFIED : MK_VOUCHED_OLDER_MEMBERS);
-        if (older == 1)
-            (void)expect_proof(NULL, "get a", 0);
-        if (older > 2)
-            expect_no_certificate("get a");
-        (void)bed_close(state);
-    }
-}
-
-/* Returns that leader, which cannot name an index for the others. */
-static unsigned open_with_older_leader(void)
-{
-    unsigned leader;
-
-    bed_open((struct cluster_options){.seed = 50, .old = 7, .old_protocol = OLDER});
-    leader = (unsigned)cluster_leader(bed.c);
-    bed.c->old = 1u << leader;
-    for (unsigned i = (leader + 1) % 3; i != leader; i = (i + 1) % 3) {
-        world_kill(bed.w, i);
-        world_restart(bed.w, i);
-        assert_true(cluster_until_equal(bed.c, BED_MS));
-    }
-    assert_int_equal(cluster_leader(bed.c), leader);
-    return leader;
-}
-
-static void test_an_older_leader_does_not_hinder_a_majority(void **state)
-{
-    (void)state;
-    (void)open_with_older_leader();
-    (void)expect("get a", MK_QUERY_CERTIFIED, "1", MK_VOUCHED_CERTIFIED);
-    bed_write("set a 2");
-    (void)expect("get a", MK_QUERY_CERTIFIED, "2", MK_VOUCHED_CERTIFIED);
-}
-
-/* Under the default trust one answer begins a transaction, if it is known to be recent. The member
- * that lacks the write is the nearer one. */
-static void test_behind_an_older_leader_one_member_is_not_believed(void **state)
-{
-    const unsigned leader = open_with_older_leader(), lagging = (leader + 1) % 3;
-    struct mk_read_transaction *t;
-    uint64_t version;
-
-    (void)state;
-    prefer(lagging);
-    assert_true(cluster_until_certified(bed.c, BED_MS));
-    world_link(bed.w, (leader + 2) % 3, BED_NODE, (struct world_link){50000, 51000});
-    world_link(bed.w, leader, lagging, (struct world_link){150000, 151000});
-    assert_int_equal(cluster_command(bed.c, leader, "set a 2", BED_MS), 0);
-    assert_succeeds(
-        mk_read_begin_wait(bed_bond(0), &t, &(struct mk_read_request){BED_MS}, &bed.fault));
-    assert_succeeds(mk_read_version_of(t, &version, &bed_map));
-    mk_read_end(t);
-    assert_int_equal(version, 2);
 }
 
 static void test_a_query_completes_while_a_member_is_down(void **state)
@@ -598,19 +532,15 @@ static void end_the_others(struct mk_querying *q, int status, const struct mk_qu
     assert_true(mk_bytes_eq(result->answer, TEXT("1")));
 }
 
-/* As a poll, with a proof, at one member, and after a fallback. */
+/* As a poll, with a proof, and at one member. */
 static void test_a_callback_may_cancel_queries_or_close_the_bond(void **state)
 {
-    for (unsigned run = 0; run < 8; run++) {
+    for (unsigned run = 0; run < 6; run++) {
         const unsigned way = run / 2;
         const struct mk_query_request request = {
             TEXT("get a"), way == 2 ? MK_QUERY_ONE_MEMBER : MK_QUERY_BY_TRUST, way == 1, BED_MS};
 
-        bed_open((struct cluster_options){.seed = 180,
-                                          .n = 4,
-                                          .trust = MK_TRUST_MAJORITY,
-                                          .old = way == 3 ? 0xf : 0,
-                                          .old_protocol = OLDER});
+        bed_open((struct cluster_options){.seed = 180, .n = 4, .trust = MK_TRUST_MAJORITY});
         memset(&asking, 0, sizeof asking);
         asking.closes = run % 2 == 1;
         for (size_t i = 0; i < MK_COUNT(asking.v); i++) {
@@ -633,9 +563,6 @@ int main(int argc, char **argv)
         BED_TEST(test_under_the_default_trust_a_certified_answer_needs_a_majority),
         BED_TEST(test_a_leader_that_is_cut_off_gives_no_stale_answer),
         BED_TEST(test_a_refusal_is_certified_and_provable),
-        BED_TEST(test_older_members_cause_a_fallback_only_if_too_few_are_newer),
-        BED_TEST(test_an_older_leader_does_not_hinder_a_majority),
-        BED_TEST(test_behind_an_older_leader_one_member_is_not_believed),
         BED_TEST(test_a_query_completes_while_a_member_is_down),
         BED_TEST(test_one_odd_member_is_outvoted_and_reported),
         BED_TEST(test_a_query_that_is_not_deterministic_fails),

@@ -83,8 +83,6 @@ static void *member_boot(struct mk_env *e, unsigned node, void *arg)
             &(struct mk_node_options){.key = &c->keys[m->i], .listen = listen, .vouched = true},
             &fault) != 0)
         MK_ASSERT(!"a member cannot open");
-    if ((c->old >> m->i & 1) != 0)
-        m->node->network->net->protocols.newest = 1;
     if (mk_node_add(m->node, &o, &fault) != 0)
         MK_ASSERT(!"a member cannot add the shelf");
     return m;
@@ -105,11 +103,10 @@ static int by_peer(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
-static struct shelf *shelf_make(uint64_t seed, bool private, unsigned old)
+static struct shelf *shelf_make(uint64_t seed, bool private)
 {
     struct shelf *c = mk_alloc(sizeof *c);
 
-    c->old = old;
     for (unsigned i = 0; i < SHELF_MEMBERS; i++) {
         uint8_t secret[32] = "shelf";
 
@@ -141,17 +138,12 @@ static struct shelf *shelf_make(uint64_t seed, bool private, unsigned old)
 
 struct shelf *shelf_new(uint64_t seed)
 {
-    return shelf_make(seed, false, 0);
+    return shelf_make(seed, false);
 }
 
 struct shelf *shelf_new_private(uint64_t seed)
 {
-    return shelf_make(seed, true, 0);
-}
-
-struct shelf *shelf_new_old(uint64_t seed)
-{
-    return shelf_make(seed, false, (1u << SHELF_MEMBERS) - 1);
+    return shelf_make(seed, true);
 }
 
 void shelf_free(struct shelf *c)

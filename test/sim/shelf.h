@@ -44,15 +44,12 @@ struct shelf {
     struct shelf_member members[SHELF_MEMBERS];
     struct mk_id inner;                   /* the members' own network; zero: none */
     const struct mk_acl_composition *acl; /* from a member's next start on; NULL: open */
-    unsigned old; /* a bit for each member that speaks only protocol 1, from its next start on */
 };
 
 /** Members are nodes 0 .. SHELF_MEMBERS - 1 of a new world. */
 struct shelf *shelf_new(uint64_t seed);
 /** The same, whose members speak on a network of their own. */
 struct shelf *shelf_new_private(uint64_t seed);
-/** The same, whose members are all old. */
-struct shelf *shelf_new_old(uint64_t seed);
 void shelf_free(struct shelf *c);
 /** A network handle on a node of its own, and a bond to the shelf (ret_bond may be NULL). listen:
  * others may dial it. */

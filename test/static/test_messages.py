@@ -76,7 +76,7 @@ def other_code_passes_and_marks_are_counted():
 
 def only_tests_and_the_table_of_older_peers_are_exempt():
     text = BODIES['c'].format(SEARCHES['c'][0])
-    status, said = run({'src/base/older_errors.c': text, 'lib/a/test/a.c': text, 'src/base/error.c': text, 'programs/build/a.c': text})
+    status, said = run({'src/base/past/older_errors.c': text, 'lib/a/test/a.c': text, 'src/base/error.c': text, 'programs/build/a.c': text})
     return said if status != 1 or 'error.c:8: ' not in said or ' 2 searches in 2 of ' not in said else None
 
 

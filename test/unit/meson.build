@@ -64,7 +64,6 @@ unit_tests = {
   'growth': files('../fuzz/datum.c', '../fuzz/growth.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_copies': ['reader_bed.c', 'reader_bed_client.c'],
-  'follow_held': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_erased': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_forged': ['reader_bed.c', 'reader_bed_client.c'],
   'emulator': [],

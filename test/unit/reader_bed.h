@@ -91,8 +91,6 @@ struct bed {
     struct mk_trie at_certificate; /* the map at the newest certificate */
     uint64_t machine_ms;
     bool gated; /* readers are judged, and refused */
-    uint16_t
-        readers_protocol; /* the newest of readers that are made from now on; 0: this build's */
     struct mk_certificate newest[2], before[2];
     struct mk_peer_signature signatures[2][2][BED_MEMBERS];
     /* what commands did: dedup by (session, number) */

@@ -23,10 +23,8 @@ struct bed_reader *bed_reader(struct bed *b, unsigned node)
     mk_key_from_seed(&r->key, seed);
     mk_env_vouch(r->env, &r->key.peer);
     assert_int_equal(mk_net_open(r->env, &r->net,
-                                 &(struct mk_net_options){.key = &r->key,
-                                                          .network = MK_UNIVERSE,
-                                                          .vouched = true,
-                                                          .newest_protocol = b->readers_protocol}),
+                                 &(struct mk_net_options){
+                                     .key = &r->key, .network = MK_UNIVERSE, .vouched = true}),
                      0);
     r->memory = mk_reader_memory_new(&b->first);
     r->report.said = reader_said;

@@ -119,20 +119,13 @@ static void an_erased_item_keeps_its_place(void **state)
 static void what_cannot_be_shown_as_erased_is_a_gap(void **state)
 {
     struct bed *b = bed_with_abc();
-    struct seen uncertified, released;
+    struct seen uncertified;
 
     (void)state;
     erase(b, 2);
     follow(&uncertified, b, 10, BED_STREAM);
     assert_string_equal(mk_buf_text(&uncertified.text), "[1-2]c");
-    bed_append(b, "d");
-    certify(b);
-    b->readers_protocol = 5;
-    follow(&released, b, 11, BED_STREAM);
-    assert_string_equal(mk_buf_text(&released.text), "[1-2]cd");
-    assert_int_equal(released.notices, 0);
     end(&uncertified);
-    end(&released);
     bed_free(b);
 }
 

@@ -49,9 +49,7 @@ static void a_carried_copy(void **state)
     EXPECT(STATE_MISSING, f.next.has_snapshot = false);
     EXPECT(STATE_MISSING, f.next.has_files = false);
     EXPECT(GRACE, f.when.grace_ms = 5, f.needless_ms = 4);
-    EXPECT(NONE, f.when.grace_ms = 5, f.needless_ms = 5, f.carried.has_met_older = true);
-    EXPECT(GRACE, f.carried.has_met_older = true, f.needless_ms = MK_FREED_OLDER_MS - 1);
-    EXPECT(NONE, f.carried.has_met_older = true, f.needless_ms = MK_FREED_OLDER_MS);
+    EXPECT(NONE, f.when.grace_ms = 5, f.needless_ms = 5);
     EXPECT(UNCERTIFIED, f.carried.is_certified = false, f.needless_ms = UINT64_MAX);
     EXPECT(READERS, f.carried.has_readers = true, f.needless_ms = MK_FREED_READERS_MS - 1);
     EXPECT(NONE, f.carried.has_readers = true, f.needless_ms = MK_FREED_READERS_MS);

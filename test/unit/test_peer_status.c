@@ -12,7 +12,6 @@
 
 #include <cmocka.h>
 
-/* `cause` is NULL for a node of release 0.6.0. */
 static enum mk_why why_of(const char *text, const char *cause)
 {
     json_t *json = json_pack("{s:[{s:s, s:s*}]}", "components", "why", text, "why_cause", cause);
@@ -32,26 +31,7 @@ static void a_stated_cause_counts_and_not_the_text(void **state)
     assert_int_equal(why_of("in other words", "no_majority"), MK_WHY_NO_MAJORITY);
     assert_int_equal(why_of("in other words", "none"), MK_WHY_OTHER);
     assert_int_equal(why_of("", "no_majority"), MK_WHY_NONE);
-}
-
-static void an_older_node_has_only_the_text(void **state)
-{
-    static const struct mk_reported_reason cases[] = {
-        {"no majority: 2 members refused by clause 1", MK_WHY_NO_MAJORITY},
-        {"3 members are linked and the quorum is 4: start the others", MK_WHY_BELOW_QUORUM},
-        {"this member is not on the roster of epoch 2; it has no vote", MK_WHY_NOT_ON_ROSTER},
-        {"restored from a backup: it listens for 5 s", MK_WHY_RESTORED},
-        {"failed: the disk failed (no space left)", MK_WHY_DISK_FULL},
-        {"failed: the group works by revision 2 of poll; this build knows revisions up to 1",
-         MK_WHY_UNKNOWN_REVISION},
-        {"failed: it needs the WebAssembly module 00", MK_WHY_LACKS_CODE},
-        {"failed: the rule vote failed: no majority, no space left", MK_WHY_OTHER},
-        {"an election is under way", MK_WHY_OTHER},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < MK_COUNT(cases); i++)
-        assert_int_equal(why_of(cases[i].text, NULL), cases[i].cause);
+    assert_int_equal(why_of("no majority: 1 of 3 members linked", NULL), MK_WHY_OTHER);
 }
 
 static void a_roster_is_bounded(void **state)
@@ -72,8 +52,8 @@ static void a_roster_is_bounded(void **state)
     mk_peer_status_free(s);
 }
 
-/* What a reader makes of a view that was sent over a link of this release, or of an older one. */
-static unsigned state_after(bool is_older, unsigned sent, bool ended, const char *note)
+/* What a reader makes of a view that was sent over a link. */
+static unsigned state_after(unsigned sent, bool ended, const char *note)
 {
     const struct mk_proposal_committee committee = {{{1}}};
     const struct mk_proposal_header h = {MK_STR("rotation"), .committees = {&committee, 1}};
@@ -87,10 +67,8 @@ static unsigned state_after(bool is_older, unsigned sent, bool ended, const char
                                               .note = mk_str_of(note),
                                               .ended = ended,
                                               .state = (uint8_t)sent};
-    if (is_older)
-        mk_proposal_answer_for_older(&answer);
     bytes = mk_encode_in(&a, &mk_proposal_answer_type, &answer);
-    assert_int_equal(bytes.p[0], is_older ? 1 : 5);
+    assert_int_equal(bytes.p[0], 5);
     assert_int_equal(mk_proposal_answer_read(&answer, bytes, &a, NULL), 0);
     assert_int_equal(answer.tag, mk_proposal_answer_View);
     mk_arena_done(&a);
@@ -101,40 +79,26 @@ static unsigned state_after(bool is_older, unsigned sent, bool ended, const char
 static void a_proposal_states_how_far_it_is(void **state)
 {
     (void)state;
-    assert_int_equal(state_after(false, MK_PROPOSAL_DONE, true, "not done: x"), MK_PROPOSAL_DONE);
-    assert_int_equal(state_after(false, MK_PROPOSAL_OPEN, false, "retiring x"), MK_PROPOSAL_OPEN);
-    assert_int_equal(state_after(false, 200, true, "x"), MK_PROPOSAL_NOT_DONE);
-    assert_int_equal(state_after(false, MK_PROPOSAL_DONE, false, "x"), MK_PROPOSAL_OPEN);
+    assert_int_equal(state_after(MK_PROPOSAL_DONE, true, "not done: x"), MK_PROPOSAL_DONE);
+    assert_int_equal(state_after(MK_PROPOSAL_OPEN, false, "retiring x"), MK_PROPOSAL_OPEN);
+    assert_int_equal(state_after(200, true, "x"), MK_PROPOSAL_NOT_DONE);
+    assert_int_equal(state_after(MK_PROPOSAL_DONE, false, "x"), MK_PROPOSAL_OPEN);
 }
 
-static void an_older_proposal_has_only_its_note(void **state)
+static void a_stored_proposal_may_have_only_its_note(void **state)
 {
     static const struct {
         enum mk_proposal_state state;
         const char *note;
     } cases[] = {
-        {MK_PROPOSAL_OPEN, "waits for the owners"},
         {MK_PROPOSAL_DONE, "the rotation is complete"},
         {MK_PROPOSAL_NOT_DONE, "not done: its committees are retired"},
         {MK_PROPOSAL_CANCELLED, "not done: its proposer has cancelled it"},
-        {MK_PROPOSAL_UNCERTIFIED, "the change is made, but it waits for poll: a leader"},
-        {MK_PROPOSAL_STALLED, "the change is made, but writes are blocked in poll: a clock"},
-        {MK_PROPOSAL_LACKS_MODULE, "the module has not arrived: this node fetches it"},
-        {MK_PROPOSAL_READY, "this node has approved it, and waits for more owners"},
-        {MK_PROPOSAL_DECIDED, "a quorum has agreed; waits for the operator to run it"},
-        {MK_PROPOSAL_NEEDS_OWNER, "a quorum has agreed, but this node needs its owner's consent"},
-        {MK_PROPOSAL_ABSENT, "the rotation has begun without this node"},
-        {MK_PROPOSAL_RETIRING, "retiring poll: the marker is submitted"},
-        {MK_PROPOSAL_COMPLETE, "the rotation is complete, but a change of hosts is not: x"},
-        {MK_PROPOSAL_LACKS_ADDITION,
-         "the rotation is complete, but poll runs here only if the owner agrees to run it"},
     };
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(cases); i++)
-        assert_int_equal(state_after(true, MK_PROPOSAL_OPEN, mk_proposal_has_ended(cases[i].state),
-                                     cases[i].note),
-                         cases[i].state);
+        assert_int_equal(mk_proposal_state_from_older(mk_str_of(cases[i].note)), cases[i].state);
 }
 
 static void a_field_that_is_not_listed_shows_no_client(void **state)
@@ -165,10 +129,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stated_cause_counts_and_not_the_text),
-        cmocka_unit_test(an_older_node_has_only_the_text),
         cmocka_unit_test(a_roster_is_bounded),
         cmocka_unit_test(a_proposal_states_how_far_it_is),
-        cmocka_unit_test(an_older_proposal_has_only_its_note),
+        cmocka_unit_test(a_stored_proposal_may_have_only_its_note),
         cmocka_unit_test(a_field_that_is_not_listed_shows_no_client),
     };
 

@@ -247,36 +247,24 @@ static void test_a_member_has_one_link_and_its_copy_is_refused(void **state)
     assert_int_equal(copy->dial.last_close, MK_CLOSE_KEY_IN_USE);
 }
 
-/* As release 0.6.0 does. */
-static void keep_only_the_newest(struct mk_net_watch *w, struct mk_link *newest)
+static void test_a_refused_copy_backs_off_until_it_is_needed(void **state)
 {
-    (void)w;
-    for (struct mk_link *l = NULL;
-         (l = mk_net_next_link_to(t.node->net, &t.key.peer, l)) != NULL;) {
-        if (l != newest)
-            mk_link_close(l, MK_CLOSE_DUPLICATE, "a newer link took its place");
-    }
-}
-
-static void test_a_displaced_process_backs_off_until_it_is_needed(void **state)
-{
-    static struct mk_net_watch watch;
-    struct process *displaced;
+    static struct mk_net_watch watch = {.up = monitor};
+    struct process *copy;
+    struct mk_net_stats before, after;
 
     (void)state;
-    watch = (struct mk_net_watch){.up = keep_only_the_newest};
     mk_net_watch(t.node->net, &watch);
-    for (unsigned i = 0; i < 2; i++)
-        mk_net_yield_up_to(start(i)->net, 30000);
+    (void)start(0);
+    copy = start(1);
+    mk_net_yield_up_to(copy->net, 30000);
     bed_run(t.bed, 600000);
-    assert_in_range(t.node->n_up, 20, 45);
-    displaced = &t.v[is_linked(&t.v[0])];
-    assert_non_null(strstr(displaced->detail, "another tab or program with this key"));
-    assert_true(bed_until(t.bed, is_linked, displaced, 31000));
-    bed_run(t.bed, 100);
-    displaced = &t.v[is_linked(&t.v[0])];
-    mk_net_stop_yielding(displaced->net);
-    assert_true(bed_until(t.bed, is_linked, displaced, 500));
+    mk_net_stats(copy->net, &before);
+    assert_in_range(before.dials, 20, 45);
+    mk_net_stop_yielding(copy->net);
+    bed_run(t.bed, 5000);
+    mk_net_stats(copy->net, &after);
+    assert_true(after.dials > before.dials);
 }
 
 static uint8_t key_bytes[] = {1, 2};
@@ -296,7 +284,7 @@ int main(void)
         BOTH_WAYS(test_the_process_that_listens_is_dialed_and_asked),
         BOTH_WAYS(test_a_retry_reaches_the_listener_that_serves),
         BOTH_WAYS(test_a_member_has_one_link_and_its_copy_is_refused),
-        BOTH_WAYS(test_a_displaced_process_backs_off_until_it_is_needed),
+        BOTH_WAYS(test_a_refused_copy_backs_off_until_it_is_needed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -73,6 +73,35 @@ static void test_bad_hellos(void **state)
     }
 }
 
+static bool has_a_link(void *peer)
+{
+    return ((const struct bed_peer *)peer)->n_up > 0;
+}
+
+static void test_only_the_last_release_is_linked(void **state)
+{
+    for (uint16_t newest = MK_PROTOCOL_OLDEST - 1; newest <= MK_PROTOCOL_OLDEST; newest++) {
+        struct bed_peer *p;
+        struct bed *bed = setup_one(state, &p);
+        struct rogue *r = rogue_connected(bed, p, /* raw= */ false);
+
+        assert_true(bed_until(bed, rogue_is_ready, r, 5000));
+        mk_frame_put_hello(&r->out, (struct mk_protocols){MK_PROTOCOL_FIRST, newest}, &MK_UNIVERSE,
+                           r->instance);
+        if (mk_peer_cmp(&r->key.peer, &p->key.peer) < 0)
+            mk_frame_put_header(&r->out, MK_FRAME_READY, 0, 0);
+        rogue_send(r);
+        if (newest == MK_PROTOCOL_OLDEST) {
+            assert_true(bed_until(bed, has_a_link, p, 5000));
+        } else {
+            rogue_expect(r, MK_CLOSE_OTHER_VERSION);
+            assert_non_null(strstr(r->text, "upgrade"));
+            assert_int_equal(p->n_up, 0);
+        }
+        teardown(r);
+    }
+}
+
 static void test_silence_before_the_hello(void **state)
 {
     struct bed_peer *p;
@@ -384,9 +413,13 @@ static void test_tls_of_another_kind(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_WORLDS(test_bad_hellos),       IN_WORLDS(test_silence_before_the_hello),
-        IN_WORLDS(test_garbage),          IN_WORLDS(test_too_much_before_the_hello),
-        IN_WORLDS(test_living_link_wins), IN_WORLDS(test_dead_link_loses),
+        IN_WORLDS(test_bad_hellos),
+        IN_WORLDS(test_only_the_last_release_is_linked),
+        IN_WORLDS(test_silence_before_the_hello),
+        IN_WORLDS(test_garbage),
+        IN_WORLDS(test_too_much_before_the_hello),
+        IN_WORLDS(test_living_link_wins),
+        IN_WORLDS(test_dead_link_loses),
         IN_TLS(test_tls_of_another_kind),
     };
 

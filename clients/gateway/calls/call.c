@@ -230,11 +230,9 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
 static json_t *call_vouching(const struct door_call *c, const struct mk_query_result *r)
 {
     const bool certified = r->vouched == MK_VOUCHED_CERTIFIED;
-    const bool fell_back = r->vouched == MK_VOUCHED_OLDER_MEMBERS;
-    json_t *said = json_pack("{s:b,s:s,s:s*,s:o*}", "certified", certified, "vouched",
-                             mk_vouched_name(r->vouched), "warning",
-                             fell_back ? mk_vouched_reason(r->vouched) : NULL, "proof",
-                             r->proof.n > 0 ? web_json_hex(r->proof) : NULL);
+    json_t *said =
+        json_pack("{s:b,s:s,s:o*}", "certified", certified, "vouched", mk_vouched_name(r->vouched),
+                  "proof", r->proof.n > 0 ? web_json_hex(r->proof) : NULL);
 
     if (certified && c->raw) {
         web_set_number(said, "entry", r->entry);

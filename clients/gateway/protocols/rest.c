@@ -89,9 +89,8 @@ static const char *rest_message(const json_t *error)
 /* What door_add_vouching() has said, with integers as strings. Given. */
 static json_t *rest_vouching(const json_t *of)
 {
-    json_t *said =
-        json_pack("{s:O*,s:O*,s:O*}", "certified", json_object_get(of, "certified"), "vouched",
-                  json_object_get(of, "vouched"), "warning", json_object_get(of, "warning"));
+    json_t *said = json_pack("{s:O*,s:O*}", "certified", json_object_get(of, "certified"),
+                             "vouched", json_object_get(of, "vouched"));
 
     if (web_has(of, "entry")) {
         json_object_set_new(said, "entry", json_sprintf("%" PRIu64, web_get_number(of, "entry")));

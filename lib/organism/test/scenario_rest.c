@@ -459,23 +459,6 @@ static void test_a_lying_leader_cannot_run_a_rule_in_the_past(void **state)
     }
 }
 
-static void test_a_committee_with_an_older_member_stays_awake(void **state)
-{
-    (void)state;
-    FOR_EACH_TRUST(trust)
-    {
-        begin_with(
-            (struct cluster_options){.seed = 16, .trust = trust, .old = 1, .old_protocol = 7});
-        for (unsigned i = 0; i < bed.c->n; i++) {
-            assert_in_range(mk_state_time_ms(cluster_group(bed.c, i)->st), now_ms() - 1500,
-                            now_ms());
-            world_run(bed.c->w, 2 * SETTLE_MS);
-        }
-        assert_int_equal(cluster_command(bed.c, 0, STAMP, PATIENCE_MS), 0);
-        end();
-    }
-}
-
 static void test_an_upgrade_sees_the_present(void **state)
 {
     (void)state;
@@ -510,7 +493,6 @@ int main(void)
         cmocka_unit_test(test_one_wrong_clock_changes_nothing),
         cmocka_unit_test(test_commands_pass_when_time_cannot_move),
         cmocka_unit_test(test_a_lying_leader_cannot_run_a_rule_in_the_past),
-        cmocka_unit_test(test_a_committee_with_an_older_member_stays_awake),
         cmocka_unit_test(test_an_upgrade_sees_the_present),
     };
 

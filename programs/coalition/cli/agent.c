@@ -302,10 +302,8 @@ static void agent_warn(struct mk_fault warning)
 
 void agent_close(struct agent *a)
 {
-    if (a->net != NULL) {
+    if (a->net != NULL)
         agent_warn(mk_network_roster_warning(a->net));
-        agent_warn(mk_network_answer_warning(a->net));
-    }
     mk_network_close(a->net);
     if (!a->borrows_loop)
         mk_loop_free(a->loop);

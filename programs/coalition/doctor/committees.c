@@ -148,7 +148,6 @@ void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
         /* It notes what it finds. */
         (void)doctor_check_undecided(d, c->label, c->undecided_blocks, &own, 1);
         doctor_check_skipped(d, c->label, c->json, &own, 1);
-        doctor_check_older_readers(d, c->label, &own, 1);
         committees_check_component(d, c->json);
         committees_check_health(d, c->label, json_object_get(c->json, "health"));
     }
@@ -269,7 +268,6 @@ bool doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);
         committees_check_relay(d, name, h);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
-        doctor_check_older_readers(d, name, h->members, h->n);
         committees_check_component(d, committees_credible_report(d, h));
     }
     json_decref(conflict);

@@ -80,9 +80,6 @@ void doctor_check_up_logs(struct doctor *d); /* up_logs.c */
 void doctor_check_gaps(struct doctor *d, const json_t *component); /* gaps.c */
 struct health_member;
 struct mk_peer_status;
-/** Names a node of an older release to which these members refuse commits. */
-void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
-                                size_t n); /* gaps.c */
 
 /* --- committees.c: parts of the network check ------------------------------------------------- */
 

@@ -99,16 +99,3 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
         mk_buf_done(&gaps);
     }
 }
-
-void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
-                                size_t n)
-{
-    for (const struct health_member *m = v; m < v + n; m++) {
-        if (m->said->warning.cause != MK_WHY_OLDER_READER)
-            continue;
-        doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
-                    "tell them soon: commits that leave the `retention` meanwhile become a gap",
-                    "%s: %s", name, m->said->warning.text);
-        return;
-    }
-}

@@ -53,9 +53,7 @@ static void member_report_gateway(struct doctor *d, const json_t *status)
         const char *text = json_is_string(trouble) ? json_string_value(trouble) : "";
         const char *name =
             json_string_value(json_array_get(json_object_get(status, "trouble_causes"), i));
-        const enum mk_cause cause = name != NULL
-                                        ? mk_cause_named(mk_str_of(name))
-                                        : mk_cause_of_older(MK_OLDER_RUNTIME, mk_str_of(text));
+        const enum mk_cause cause = name != NULL ? mk_cause_named(mk_str_of(name)) : MK_CAUSE_NONE;
 
         if (cause == MK_CAUSE_ROLLBACK)
             doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "coalition agent resync @", "%s", text);

@@ -5,46 +5,13 @@
 #include <internal/cause.h>
 
 #include <dirent.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-
-#define TAIL_BYTES (32L << 10)
 
 /* Keeps the last failure, unless the node has started since. */
 static void up_logs_take_notice(void *failure, const struct mk_notice *notice)
 {
     if (notice->kind == MK_NOTICE_STOPPED || notice->kind == MK_NOTICE_LISTENING)
         mk_fault_for(failure, 0, notice->cause, "%s", notice->text);
-}
-
-/* The same for a member of a release before 0.7.0, which wrote no notices. */
-static void up_logs_read_older(struct mk_fault *io_failure, const char *path)
-{
-    FILE *log = fopen(path, "re");
-    char *line = NULL;
-    size_t size = 0;
-
-    if (log == NULL)
-        return;
-    if (fseek(log, -TAIL_BYTES, SEEK_END) != 0)
-        (void)fseek(log, 0, SEEK_SET); /* it is shorter */
-    while (getline(&line, &size, log) > 0) {
-        struct mk_str reason;
-
-        switch (mk_older_log_event(&reason, (struct mk_str){line, strcspn(line, "\n")})) {
-        case MK_OLDER_LOG_FAILED:
-            mk_fault_from_older(io_failure, MK_ENOTSUP, MK_OLDER_RUNTIME, reason);
-            break;
-        case MK_OLDER_LOG_LISTENING:
-            *io_failure = (struct mk_fault){{0}};
-            break;
-        case MK_OLDER_LOG_OTHER:
-            break;
-        }
-    }
-    free(line);
-    (void)fclose(log);
 }
 
 static void up_logs_check_member(struct doctor *d, const char *name)
@@ -54,9 +21,8 @@ static void up_logs_check_member(struct doctor *d, const char *name)
     uint64_t offset = 0;
     enum mk_cause cause;
 
-    if (!notices_read(mk_arena_printf(&d->arena, "%s/" NOTICES_FILE, folder), &offset,
-                      up_logs_take_notice, &failure))
-        up_logs_read_older(&failure, mk_arena_printf(&d->arena, "%s/log", folder));
+    (void)notices_read(mk_arena_printf(&d->arena, "%s/" NOTICES_FILE, folder), &offset,
+                       up_logs_take_notice, &failure); /* it may have none yet */
     cause = mk_fault_cause(&failure);
     if (cause == MK_CAUSE_CHANGED_RESULT || cause == MK_CAUSE_OTHER_RESULT ||
         cause == MK_CAUSE_LATER_REVISION)

@@ -6,7 +6,6 @@ use std::fmt;
 use serde::Deserialize;
 
 use crate::datum::{decode, read};
-use crate::warning::warn_once;
 use crate::{Bond, Datum, Error, ErrorKind, File, PeerId, Result, UniqueId, growth, sys};
 
 /// Who vouches for an answer. Every variant but the first means that it is one member's claim.
@@ -19,8 +18,6 @@ pub enum Vouched {
     Trusted,
     /// Only one member was asked.
     OneMember,
-    /// Too many members run a release before 0.7.0.
-    OlderMembers,
     /// Honest members differ, as they do if the query reads a clock or a file.
     NotDeterministic,
 }
@@ -28,12 +25,12 @@ pub enum Vouched {
 impl Vouched {
     /// The name that it has in every language, such as `"one_member"`.
     pub const fn name(self) -> &'static str {
-        ["certified", "trusted", "one_member", "older_members", "not_deterministic"][self as usize]
+        ["certified", "trusted", "one_member", "not_deterministic"][self as usize]
     }
 
     fn named(name: &str) -> Option<Self> {
         use Vouched::*;
-        let all = [Certified, Trusted, OneMember, OlderMembers, NotDeterministic];
+        let all = [Certified, Trusted, OneMember, NotDeterministic];
         all.into_iter().find(|vouched| vouched.name() == name)
     }
 }
@@ -151,8 +148,7 @@ pub(crate) struct Verified {
 }
 
 impl Bond {
-    /// A linearizable query. Under majority trust its answer is certified. Where that is not
-    /// possible, it is one member's claim, and a warning goes to standard error once.
+    /// A linearizable query. Under majority trust its answer is certified.
     pub async fn query<Q: Datum, A: Datum>(&self, query: &Q) -> Result<A> {
         Ok(self.query_with(query, QueryOptions::new()).await?.value)
     }
@@ -179,20 +175,8 @@ impl Bond {
             let (p, n) = (query.as_ptr(), query.len());
             sys::mkf_query_ask_begin(b, p, n, options.0, c.timeout_ms, c.done, c.arg, c.err)
         });
-        let (reply, vouched, warning, entry, time_ms, proof): (
-            Reply,
-            String,
-            String,
-            _,
-            _,
-            Vec<u8>,
-        ) = decode(&said.await?)?;
-        if !warning.is_empty() {
-            warn_once(&format!(
-                "an answer of {} is not certified: {warning}",
-                self.component().label
-            ));
-        }
+        let (reply, vouched, entry, time_ms, proof): (Reply, String, _, _, Vec<u8>) =
+            decode(&said.await?)?;
         let (vouched, proof) = (Vouched::named(&vouched), (!proof.is_empty()).then_some(proof));
         match reply.into_result() {
             Ok(answer) => {

@@ -139,7 +139,7 @@ static void conflicts_send(struct mk_member *m, struct mk_bytes file, bool asks)
     struct mk_member_message msg = {.tag = mk_member_message_Testimony,
                                     .u.testimony = {asks, file}};
 
-    if (m->newest >= MK_PROTOCOL_TRUST && file.n <= MK_DOSSIER_MAX)
+    if (file.n <= MK_DOSSIER_MAX)
         mk_member_send(m, &msg);
 }
 

@@ -32,8 +32,7 @@ static void rejoin_tell(struct mk_member *m)
     struct mk_member_message msg = {.tag = mk_member_message_SignWait,
                                     .u.sign_wait = m->g->rejoin.sign_wait};
 
-    if (m->newest >= MK_PROTOCOL_TRUST)
-        mk_member_send(m, &msg);
+    mk_member_send(m, &msg);
 }
 
 void mk_rejoin_announce(struct mk_group *g)

@@ -8,7 +8,6 @@
  * the newest point with a quorum matters. Safety rests on the record alone: a false report can cost
  * a member its way back, but gets nothing signed twice.
  *
- * A member of a build before protocol 6 reports nothing. While one is linked, no quorum is awaited.
  * Under trust = "all" followers need no links to each other, so the hub tells them when it
  * has a quorum. */
 #include "group/certificates/results.h"
@@ -86,11 +85,6 @@ static const struct results_point *results_ready_points(const struct mk_group *g
 
 /* --- reports ---------------------------------------------------------------------------------- */
 
-static bool results_speaks(const struct mk_member *m)
-{
-    return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_RESULTS;
-}
-
 /* Under trust = "all" a follower mostly needs only the hub's report. On Simplex a report
  * travels with the seal of its entry, without which it cannot be recorded. */
 static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
@@ -120,7 +114,7 @@ static void results_send(struct mk_member *m, const struct results_point *p,
         .tag = mk_member_message_Result,
         .u.result = {p->at.index, p->log, p->result, (uint8_t)kind}};
 
-    if (m->i == m->g->members.self || !results_speaks(m))
+    if (m->i == m->g->members.self)
         return;
     if (kind == MK_RESULT_DIFFERS ||
         (!p->repeats && (kind == MK_RESULT_OWN || results_need_confirmation(m->g)) &&
@@ -243,8 +237,6 @@ static void results_discount(struct mk_member *m)
 void mk_results_greet(struct mk_member *m)
 {
     results_discount(m);
-    if (!results_speaks(m))
-        return;
     mk_member_send(m, &(struct mk_member_message){.tag = mk_member_message_Code,
                                                   .u.code = mk_code_to_wire(&m->g->code)});
     mk_results_repeat(m);
@@ -393,17 +385,6 @@ static bool results_is_outvoted(const struct mk_group *g, const struct results_p
                  mk_trust_to_forge(mk_state_trust(g->st), mk_state_roster(g->st))));
 }
 
-static bool results_are_compared(const struct mk_group *g)
-{
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (i != g->members.self && m->up && m->in_roster && !results_speaks(m))
-            return false;
-    }
-    return !MK_PLANTED(UNCOMPARED_RESULTS);
-}
-
 /* Their result binds this member only if they share all that it has signed. */
 static void results_stop_outvoted(struct mk_group *g, const struct results_point *p)
 {
@@ -449,7 +430,6 @@ static void results_tell_agreed(struct mk_group *g, const struct results_point *
 
 static void results_agree(struct mk_group *g)
 {
-    const bool compared = results_are_compared(g);
     const struct results_point *newest = NULL;
     size_t n;
     const struct results_point *v = results_ready_points(g, &n);
@@ -465,7 +445,7 @@ static void results_agree(struct mk_group *g)
             continue;
         if (p->repeats && i > 0 && v[i - 1].at.index <= g->results.agreed) {
             g->results.agreed = p->at.index;
-        } else if (!compared || p->at.index <= g->results.heard ||
+        } else if (MK_PLANTED(UNCOMPARED_RESULTS) || p->at.index <= g->results.heard ||
                    results_count(g, p->same | results_presumed(g, p)) >= mk_group_quorum(g)) {
             g->results.agreed = p->at.index;
             newest = p;

@@ -1,7 +1,6 @@
 /* consent.c - see consent.h. */
 #include "group/core/consent.h"
 
-#include "base/protocol.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
@@ -17,15 +16,9 @@ static const struct mk_code_hooks *consent_hooks(const struct mk_group *g)
 
 /* --- telling the others ----------------------------------------------------------------------- */
 
-static bool consent_is_exchanged(const struct mk_member *m)
-{
-    return consent_hooks(m->g) != NULL &&
-           mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_CONSENT;
-}
-
 static void consent_tell(struct mk_member *m)
 {
-    if (consent_is_exchanged(m))
+    if (consent_hooks(m->g) != NULL)
         mk_member_send(m, &(struct mk_member_message){mk_member_message_Consent,
                                                       .u.consent = m->g->consent.from});
 }
@@ -44,7 +37,7 @@ void mk_consent_set(struct mk_group *g, uint32_t revision)
 void mk_consent_greet(struct mk_member *m)
 {
     m->consents_from = 0;
-    m->owes_consent = consent_is_exchanged(m);
+    m->owes_consent = consent_hooks(m->g) != NULL;
     consent_tell(m);
 }
 
@@ -60,7 +53,7 @@ void mk_consent_received(struct mk_member *m, uint32_t revision)
 /* Of this member and the linked ones. */
 struct consent_tally {
     size_t consenting;
-    bool has_withdrawal, has_older;
+    bool has_withdrawal;
 };
 
 static struct consent_tally consent_count(const struct mk_group *g, const struct mk_roster *roster)
@@ -74,7 +67,6 @@ static struct consent_tally consent_count(const struct mk_group *g, const struct
 
         if (!is_self && !m->up)
             continue;
-        t.has_older |= !is_self && !consent_is_exchanged(m) && mk_roster_has(roster, &m->peer);
         if (revision < (is_self ? g->consent.from : m->consents_from))
             t.has_withdrawal = true;
         else
@@ -112,7 +104,7 @@ bool mk_consent_holds_commands(struct mk_group *g)
            (!mk_order_is(g, MK_ORDER_LEADERLESS) && mk_order_is_hub(g) && consent_holds_leader(g));
 }
 
-/* An older member could not approve while time stands still, and nobody can before it is known. */
+/* Nobody can approve before the time is known. */
 bool mk_consent_holds_time(const struct mk_group *g)
 {
     const struct mk_roster *roster = mk_state_roster(g->st);
@@ -121,7 +113,7 @@ bool mk_consent_holds_time(const struct mk_group *g)
     if (consent_hooks(g) == NULL)
         return false;
     t = consent_count(g, roster);
-    return consent_falls_short(g, roster, t) && mk_state_time_ms(g->st) != 0 && !t.has_older &&
+    return consent_falls_short(g, roster, t) && mk_state_time_ms(g->st) != 0 &&
            !consent_hooks(g)->is_approved(mk_state_surfaces(g->st), roster,
                                           mk_trust_quorum(mk_state_trust(g->st), roster));
 }

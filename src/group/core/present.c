@@ -10,7 +10,6 @@
  * which would then take a time that stands still for the present. */
 #include "group/core/present.h"
 
-#include "base/protocol.h"
 #include "group/core/clocks.h"
 #include "group/core/consent.h"
 #include "group/core/core.h"
@@ -142,11 +141,6 @@ void mk_present_wake(struct mk_group *g)
     g->present.awake_ns = now + PRESENT_AWAKE_NS;
 }
 
-static bool present_knows_wake(const struct mk_member *m)
-{
-    return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_REST;
-}
-
 static void present_wake_all(struct mk_group *g)
 {
     g->present.repeat_ns = mk_now(g->env) + PRESENT_REPEAT_NS;
@@ -155,7 +149,7 @@ static void present_wake_all(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && m->up && present_knows_wake(m))
+        if (i != g->members.self && m->up)
             (void)mk_member_send(m, &(struct mk_member_message){mk_member_message_Wake});
     }
 }
@@ -234,22 +228,13 @@ uint64_t mk_present_waits_for(const struct mk_group *g)
 
 /* --- the turn --------------------------------------------------------------------------------- */
 
-/* Could a rule run without this member's request? An older member orders commands at any time, and
- * a Revise runs the rule `upgrade`. */
+/* Could a rule run without this member's request? A Revise runs the rule `upgrade`. */
 static bool present_must_stay_awake(const struct mk_group *g)
 {
     const struct mk_machine *own = mk_state_own_machine(g->st);
 
-    if (!present_can_hold(g) ||
-        (own->revision < own->ops->revision && mk_machine_code_hooks(own) == NULL))
-        return true;
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (i != g->members.self && m->in_roster && m->newest != 0 && !present_knows_wake(m))
-            return true;
-    }
-    return false;
+    return !present_can_hold(g) ||
+           (own->revision < own->ops->revision && mk_machine_code_hooks(own) == NULL);
 }
 
 void mk_present_turn(struct mk_group *g)

@@ -1,7 +1,7 @@
 /* wire.h - the messages between members, and from operators. Clients' are in reader/wire.h.
  *
  *   "group"    member <-> member: hello, founding, raft, signatures, snapshots, forwarded commands
- *   "snapshot" member -> member, from protocol 4 on: the deployment's 32 bytes, then mk_snap_want;
+ *   "snapshot" member -> member: the deployment's 32 bytes, then mk_snap_want;
  *              each is answered with a mk_snap_chunk
  *   "roster"   a peer that knows a newer roster -> one that knows an older one: the changes between
  *   "removal"  member -> member, where a minority may lie: the deployment's 32 bytes, then ballot.h
@@ -138,8 +138,8 @@ MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
 MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
 
 /* The sender's usual sync time, its highest sealed index and the size of its snapshot. One that
- * asks is answered with the receiver's. From protocol 5 on, like Overdue (the pc(Logged) of a write
- * that the leader has not logged) and Complaint (that leader keeps a write out of the log). */
+ * asks is answered with the receiver's. Beside it, Overdue has the pc(Logged) of a write that the
+ * leader has not logged, and Complaint says that this leader keeps a write out of the log. */
 #define MK_DISK_REPORT_TABLE(F, S) \
     F(S, mk_bool, asks)            \
     F(S, mk_u64, sync_ns)          \
@@ -147,7 +147,7 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, mk_u64, snapshot_bytes)
 MK_STRUCT_DECLARE(mk_disk_report, MK_DISK_REPORT_TABLE)
 
-/* From protocol 6 on: the sender's result after the marked entry at index (results.c). `log` tells
+/* The sender's result after the marked entry at index (results.c). `log` tells
  * whether both have the same entries. AGREED: a quorum has that result. DIFFERS: it answers a
  * report of another one. */
 enum mk_result_kind { MK_RESULT_OWN, MK_RESULT_AGREED, MK_RESULT_DIFFERS };
@@ -182,7 +182,7 @@ enum mk_stance_kind {
     F(S, mk_u8, kind)
 MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
 
-/* From protocol 8: the sender has abandoned that command, in entry `index`, for an enum
+/* The sender has abandoned that command, in entry `index`, for an enum
  * mk_run_cause (requests/limits.h). */
 #define MK_STOPPED_TABLE(F, S) \
     F(S, mk_u64, index)        \
@@ -211,7 +211,6 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
     F(S, Raft, 2, mk_wire_raft, raft)                     \
     F(S, Signatures, 3, mk_head_signatures, signatures)   \
     F(S, SnapOffer, 4, mk_snap_offer, snap_offer)         \
-    F(S, SnapWant, 5, mk_snap_want, snap_want)            \
     F(S, SnapChunk, 6, mk_snap_chunk, snap_chunk)         \
     F(S, Forward, 7, mk_forward, forward)                 \
     F(S, Forwarded, 8, mk_forwarded, forwarded)           \

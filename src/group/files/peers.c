@@ -256,7 +256,7 @@ static void peers_keep_in_touch(struct mk_file_peer *p)
         peers_close_in(p, MK_CLOSE_NOT_READY);
         if (p->out != NULL)
             peers_close_out(p);
-    } else if (p->out == NULL && link != NULL && mk_link_speaks(link, MK_PROTOCOL_FILES)) {
+    } else if (p->out == NULL && link != NULL) {
         if (p->reopen_ns > mk_now(s->env))
             mk_filestore_due(s, p->reopen_ns);
         else if (mk_file_conv_open(link, &p->out, &hello, &cbs, p) != 0)

@@ -79,12 +79,6 @@ static bool group_host_lingers(struct mk_serve_host *h)
     return !over;
 }
 
-static void group_host_refused_older(struct mk_serve_host *h, const struct mk_peer *peer,
-                                     const char *surface)
-{
-    mk_warning_older_reader(mk_container_of(h, struct mk_group, serve_host), peer, surface);
-}
-
 static uint64_t group_host_epoch(struct mk_serve_host *h)
 {
     return mk_container_of(h, struct mk_group, serve_host)->reseat.roster.epoch;
@@ -267,9 +261,8 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->st = mk_state_new(&so);
     g->options.skips = mk_state_skips_inputs(g->st);
     g->serve_host = (struct mk_serve_host){
-        group_host_surfaces, group_host_judge,         group_host_epoch,
-        group_host_change,   group_host_interest,      group_host_certificate,
-        group_host_lingers,  group_host_refused_older, group_host_certificate_at};
+        group_host_surfaces, group_host_judge,       group_host_epoch,   group_host_change,
+        group_host_interest, group_host_certificate, group_host_lingers, group_host_certificate_at};
     group_open_parts(g, &o->trust);
     return g;
 }

@@ -97,10 +97,8 @@ struct mk_probe_part {
 
 /** What the operator is warned of. */
 struct mk_warning_part {
-    uint64_t busy_ns;          /* when rules last kept the process busy for a second or more */
-    char older[MK_REASON_MAX]; /* which node of an older release was last refused a surface */
-    uint64_t older_until_ns;
-    unsigned told; /* the kind that was last given out as news */
+    uint64_t busy_ns; /* when rules last kept the process busy for a second or more */
+    unsigned told;    /* the kind that was last given out as news */
     uint64_t told_ns;
 };
 

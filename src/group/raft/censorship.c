@@ -49,7 +49,6 @@ static void censorship_send_all(struct mk_group *g, const struct mk_member_messa
             mk_member_send(g->members.v[i], msg);
 }
 
-/* NULL also for a leader of an older build, which cannot be sent an overdue write. */
 static struct mk_member *censorship_leader(struct mk_group *g)
 {
     struct mk_member *leader = mk_member_leader(g);

@@ -8,7 +8,7 @@
 
 #include "group/parts/parts.h"
 
-/** Is it another member of the roster, linked, and of a build that knows these messages? */
+/** Is it another member of the roster, and linked? */
 bool mk_reports_reaches(const struct mk_member *m);
 /** Asks all such members for a report. Answers arrive in their `report`. */
 void mk_reports_ask(struct mk_group *g);

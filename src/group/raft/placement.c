@@ -37,7 +37,7 @@ static void placement_send(struct mk_group *g, struct mk_member *m, bool asks)
         .u.placement = {asks, mk_slow_disk_persists(g) ? UINT32_MAX : placement_own_ms(g),
                         until > now ? (uint32_t)((until - now) / MK_MS) : 0}};
 
-    if (m->up && m->conv != NULL && mk_link_speaks(m->conv->link, MK_PROTOCOL_PLACEMENT))
+    if (m->up && m->conv != NULL)
         mk_member_send(m, &msg);
 }
 

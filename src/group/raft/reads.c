@@ -32,8 +32,7 @@ static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_memb
     f->query = (uint8_t)q->read;
     f->execute.sender = *mk_net_self(g->net);
     q->asked = leader;
-    q->wants_index =
-        q->polled.is_on || (q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES));
+    q->wants_index = q->polled.is_on || q->is_paced;
     f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
     q->where = mk_member_send(leader, &msg) ? MK_QUERY_FORWARDED : MK_QUERY_WAITS;
     if (q->where == MK_QUERY_FORWARDED && q->x != NULL && !q->polled.is_on)
@@ -57,12 +56,6 @@ static void reads_confirm(struct mk_group *g, struct mk_query *q)
     mk_query_readable(g, q, mk_consensus_commit(g->drive.raft));
 }
 
-static bool reads_needs_quorum(const struct mk_group *g, const struct mk_member *leader)
-{
-    return mk_trusted_doubts(g) || (!mk_group_leads(g) && leader != NULL && leader->up &&
-                                    !mk_link_speaks(leader->conv->link, MK_PROTOCOL_POLLS));
-}
-
 /* A member that has lost its log, or has it from a backup, may lack what it has acknowledged. */
 static void reads_await_own_log(struct mk_group *g, struct mk_query *q)
 {
@@ -78,7 +71,7 @@ void mk_reads_begin(struct mk_group *g, struct mk_query *q)
 
     if (mk_order_has_ended(g)) /* the others may be writing under Simplex, despite a lease */
         return;
-    q->polled.needs_quorum = q->polled.is_on && reads_needs_quorum(g, leader);
+    q->polled.needs_quorum = q->polled.is_on && mk_trusted_doubts(g);
     if (q->polled.needs_quorum)
         reads_await_own_log(g, q);
     else if (mk_group_leads(g))

@@ -8,8 +8,7 @@
 
 bool mk_reports_reaches(const struct mk_member *m)
 {
-    return m->i != m->g->members.self && m->in_roster && m->up && m->conv != NULL &&
-           mk_link_speaks(m->conv->link, MK_PROTOCOL_LIVENESS);
+    return m->i != m->g->members.self && m->in_roster && m->up && m->conv != NULL;
 }
 
 static void reports_send(struct mk_member *m, bool asks)

@@ -43,9 +43,6 @@ struct mk_serve_host {
     const struct mk_certificate *(*certificate)(struct mk_serve_host *h, unsigned surface);
     /** Are keys of a retired map still looked up? NULL: no. */
     bool (*lingers)(struct mk_serve_host *h);
-    /** That node was refused a surface's commits, because its release would lose what they have
-     * gained (serve_older.c). Both arguments are lent for the call. May be NULL. */
-    void (*refused_older)(struct mk_serve_host *h, const struct mk_peer *peer, const char *surface);
     /** The present epoch's certificate of the surface at that index, with its signatures in `room`;
      * false: there is none yet. NULL: the host holds no read transactions (held.h). */
     bool (*certificate_at)(struct mk_serve_host *h, unsigned surface, uint64_t index,

@@ -2,8 +2,7 @@
  *
  * A reader of a stream gets the hash of an erased item, and the erasures that the head certifies.
  * Where that is impossible, the retained history begins after the erased commit: for a collection,
- * for a reader of an earlier release, and for an erasure that no commit has followed. */
-#include "base/protocol.h"
+ * and for an erasure that no commit has followed. */
 #include "group/readers/serve_int.h"
 
 static const struct mk_head *erased_head(const struct mk_serve_reader *r)
@@ -11,16 +10,11 @@ static const struct mk_head *erased_head(const struct mk_serve_reader *r)
     return &r->served->certificate.head;
 }
 
-static bool erased_is_understood(const struct mk_serve_reader *r)
-{
-    return mk_link_speaks(r->conv->link, MK_PROTOCOL_ERASURE);
-}
-
 /* How many of the stream's erasures the head certifies; false: r cannot be shown any. */
 static bool erased_count_certified(const struct mk_serve_reader *r, const struct mk_surface *s,
                                    size_t *ret)
 {
-    return s->erasures.highest > 0 && !mk_surface_keyed(s->spec->kind) && erased_is_understood(r) &&
+    return s->erasures.highest > 0 && !mk_surface_keyed(s->spec->kind) &&
            mk_erasures_find(&s->erasures, ret, &erased_head(r)->state);
 }
 
@@ -60,7 +54,7 @@ bool mk_serve_erasure_news(const struct mk_serve_reader *r, const struct mk_surf
     size_t from = 0, to;
     uint64_t *indices;
 
-    if (e->past > r->sent_past && e->past <= erased_head(r)->index && erased_is_understood(r)) {
+    if (e->past > r->sent_past && e->past <= erased_head(r)->index) {
         *ret = (struct mk_surface_message){mk_surface_message_PastErased, .u.past_erased = e->past};
         return true;
     }

@@ -45,14 +45,6 @@ struct mk_asked {
     size_t n_key;
 };
 
-/* What is known of a reader below that protocol (serve_older.c). */
-struct mk_older_reader {
-    enum mk_older_role { MK_OLDER_UNKNOWN, MK_OLDER_CLIENT, MK_OLDER_MEMBER } role;
-    struct mk_conv *question; /* for its status; NULL: none is open */
-    uint64_t readable;        /* the last commit that was found to have no addition */
-    bool refused;             /* it ends with this turn */
-};
-
 struct mk_serve_reader {
     struct mk_list node;
     struct mk_serve *serve;
@@ -76,7 +68,6 @@ struct mk_serve_reader {
     struct mk_arena tickets_mem;
     struct mk_bearer bearer;
     uint64_t expires_ms;
-    struct mk_older_reader older;
 };
 
 struct mk_serve {
@@ -126,15 +117,6 @@ unsigned mk_held_attach(struct mk_serve *s, struct mk_serve_reader *io, const st
 void mk_held_note_use(const struct mk_serve_reader *r);
 /** Also closes their readers. */
 void mk_held_drop_all(struct mk_serve *s);
-
-/** True if the reader must not get its next commits, up to `last`. It is then woken once its role
- * is known, or has `older.refused` set. */
-bool mk_serve_older_holds_commits(struct mk_serve_reader *r, const struct mk_surface *s,
-                                  uint64_t last);
-/** The same if it would begin after commits that are no longer retained, which may be those. */
-bool mk_serve_older_holds_gap(struct mk_serve_reader *r, const struct mk_surface *s);
-/** Tells the reader and the host why, and frees the reader. */
-void mk_serve_older_refuse(struct mk_serve_reader *r, const struct mk_surface *s);
 
 /* serve_erased.c; these need a certificate */
 /** The first commit that this reader can be sent. */

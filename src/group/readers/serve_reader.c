@@ -66,8 +66,6 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
 
     mk_list_del(&r->node);
     s->n_readers--;
-    if (r->older.question != NULL)
-        mk_conv_close(r->older.question, MK_CLOSE_NONE, NULL);
     for (unsigned i = 0; i < r->n_asked; i++)
         mk_free(r->asked[i].key);
     mk_free(r->asked);
@@ -89,7 +87,6 @@ void mk_serve_reader_restart(struct mk_serve_reader *r)
     }
     r->state = MK_READER_START;
     r->any_sent = false;
-    r->older.readable = 0;
 }
 
 /* --- certificates ---------------------------------------------------------------------- */
@@ -141,13 +138,11 @@ static size_t reader_send_certificate(struct mk_serve_reader *r)
 }
 
 /* From its certificates a reader that is ahead can tell whether this member is only behind, or the
- * committee went back to older data. Older readers accept nothing before the welcome. */
+ * committee went back to older data. */
 static size_t reader_show_position(struct mk_serve_reader *r)
 {
     const uint64_t epoch = r->served->certificate.head.epoch;
 
-    if (mk_link_protocols(r->conv->link).newest < MK_PROTOCOL_LIVENESS)
-        return 0;
     return r->epoch < epoch ? reader_send_roster_change(r, epoch) : reader_send_certificate(r);
 }
 
@@ -217,8 +212,7 @@ static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surfa
     struct mk_served *v = r->served;
     size_t sent;
 
-    if (!v->certified || v->certificate.head.index < s->erasures.past ||
-        mk_serve_older_holds_gap(r, s))
+    if (!v->certified || v->certificate.head.index < s->erasures.past)
         return 0;
     if (!reader_plan_welcome(r, s, &m.u.welcome))
         return reader_show_position(r);
@@ -361,7 +355,7 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
         mk_serve_reader_restart(r);
         return reader_step_start(r, s);
     }
-    if (mk_serve_older_holds_commits(r, s, head->index) || mk_serve_awaits_erasure(r, s))
+    if (mk_serve_awaits_erasure(r, s))
         return 0;
     sent = reader_send_erasure_news(r, s);
     if (sent > 0 || r->blocked)
@@ -384,11 +378,6 @@ static struct mk_bytes reader_final_marker(const struct mk_serve_reader *r,
         mk_surface_commit_at(s, s->index, &c) != 0)
         return MK_BYTES(NULL, 0);
     return c.payload;
-}
-
-static bool reader_knows_gone(const struct mk_serve_reader *r)
-{
-    return mk_link_protocols(r->conv->link).newest >= MK_PROTOCOL_RETIRE;
 }
 
 static void reader_prove_range(const struct mk_served *v, struct mk_range_proof *ret,
@@ -417,7 +406,7 @@ static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surf
         return reader_send_roster_change(r, v->certificate.head.epoch);
     key = MK_BYTES(a->key, a->n_key);
     marker = reader_final_marker(r, s);
-    if (marker.n > 0 && reader_knows_gone(r)) {
+    if (marker.n > 0) {
         if (!reader_at_marker(r, s))
             return 0; /* its certificate comes */
         m.tag = mk_surface_message_Gone;
@@ -486,11 +475,6 @@ static void reader_message_cb(struct mk_conv *c, struct mk_bytes bytes)
     }
     if (s != NULL && !mk_surface_keyed(s->spec->kind)) {
         reader_end(r, MK_CLOSE_MALFORMED, "a stream has no keys");
-        return;
-    }
-    if (s != NULL && !reader_knows_gone(r) && reader_final_marker(r, s).n > 0) {
-        mk_retired_fault(&fault, reader_final_marker(r, s));
-        reader_end(r, MK_CLOSE_REFUSED, fault.text); /* the code at which such a build gives up */
         return;
     }
     if ((r->from.tag != mk_from_Ranges && ask.key.n > MK_KEY_MAX) ||
@@ -566,7 +550,5 @@ size_t mk_serve_reader_turn(struct mk_serve_reader *r, size_t budget)
             break;
         total += sent;
     }
-    if (r->older.refused)
-        mk_serve_older_refuse(r, reader_surface_of(r));
     return total;
 }

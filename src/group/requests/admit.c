@@ -53,8 +53,7 @@ static bool admit_is_open(const struct mk_group *g)
     return true;
 }
 
-/* A refusal has no signature, so the tag of its cause is in that place. Older members leave zeros
- * there, and do not read it. */
+/* A refusal has no signature, so the tag of its cause is in that place. */
 static void admit_put_refusal(struct mk_admit_judged *io, const struct mk_verdict *v)
 {
     const struct mk_cause_tag tag = mk_verdict_tag(v);
@@ -69,7 +68,7 @@ static void admit_read_refusal(const struct mk_admit_judged *j, struct mk_fault 
     const uint8_t *tag = j->share.signature.b;
 
     mk_fault_received(ret, MK_EREFUSED, MK_OLDER_RUNTIME, j->reason,
-                      MK_BYTES(tag, tag[0] != MK_CAUSE_NONE ? MK_CAUSE_TAG_LEN : 0));
+                      MK_BYTES(tag, MK_CAUSE_TAG_LEN));
 }
 
 /* A refusal's reason is lent from v. false: no verdict yet, since a quote is still to come. */

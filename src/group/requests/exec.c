@@ -493,7 +493,7 @@ static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
 {
     if (!exec_takes_read(x, q->id, q->query))
         return;
-    if ((q->read & MK_READ_AGAIN) == 0 || !mk_link_speaks(x->conv->link, MK_PROTOCOL_QUERIES))
+    if ((q->read & MK_READ_AGAIN) == 0)
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);
     else if (!mk_query_recall(x, q))
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read ^ MK_READ_AGAIN), q->query);
@@ -611,7 +611,7 @@ void mk_exec_say_fault(struct mk_exec_conv *x, uint64_t id, unsigned nth,
         mk_fault_set_carried(&carried);
         why = &carried;
     }
-    o = mk_exec_waiting(x->conv->link, why, in_time, room);
+    o = mk_exec_waiting(why, in_time, room);
     mk_encode(&b, &mk_outcome_type, &o);
     mk_exec_plain(x, id, 0, mk_buf_bytes(&b));
     mk_buf_done(&b);
@@ -638,7 +638,7 @@ static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
     struct mk_buf peers = {0}, pc = {0};
 
     if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
-        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) ||
+
         mk_limits_cause_of(outcome) != MK_CAUSE_NO_ROOM)
         return;
     for (unsigned i = 0; i < g->members.n; i++) {

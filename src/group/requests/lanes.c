@@ -51,20 +51,14 @@ static void lanes_evaluate_begun(void *group)
     struct mk_group *g = group;
     struct mk_query *q = g->lanes.begun;
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
-    const bool older_client =
-        q->x != NULL && !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES);
 
     if (hooks->set_risky != NULL)
         hooks->set_risky(mk_state_own_machine(g->st), mk_pacing_is_risky(g, &q->paced));
-    if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_state_own_machine(g->st), older_client);
     hooks->set_sender(mk_state_own_machine(g->st), q->has_sender ? &q->paced.sender : NULL);
     mk_query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
     if (mk_fiber_is_cancelled())
         mk_buf_done(&q->outcome);
     hooks->set_sender(mk_state_own_machine(g->st), NULL);
-    if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_state_own_machine(g->st), false);
 }
 
 static bool lanes_is_kept(const struct mk_group *g, uint64_t id, const struct mk_paced *q)
@@ -116,8 +110,7 @@ static void lanes_say_begun(struct mk_group *g, const struct mk_query *q)
     uint8_t bytes[16];
     struct mk_buf step = {.p = bytes, .cap = sizeof bytes}, b = {0};
 
-    if (q->x == NULL || q->x->conv == NULL ||
-        !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES))
+    if (q->x == NULL || q->x->conv == NULL)
         return;
     mk_put_varint(&step, mk_pacing_hooks(g)->deadline_ms(mk_state_own_machine(g->st)));
     mk_buf_put_u8(&step, mk_pacing_was_quick(g, &q->paced));

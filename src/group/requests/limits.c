@@ -70,7 +70,7 @@ void mk_limits_received(struct mk_member *m, const struct mk_stopped *report)
 
 static void limits_send(struct mk_member *m, const struct mk_stopped *report)
 {
-    if (m->up && mk_link_speaks(m->conv->link, MK_PROTOCOL_LIMITS))
+    if (m->up)
         (void)mk_member_send(
             m, &(struct mk_member_message){mk_member_message_Stopped, .u.stopped = *report});
 }
@@ -149,8 +149,7 @@ void mk_limits_tell(const struct mk_waiter *w, struct mk_bytes outcome)
     enum mk_cause cause;
     uint8_t answer[1 + sizeof report->member.b];
 
-    if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
-        !mk_link_speaks(x->conv->link, MK_PROTOCOL_LIMITS))
+    if (outcome.p[0] == 0 /* its status */ || x->conv == NULL)
         return;
     cause = mk_limits_cause_of(outcome);
     if (cause != MK_CAUSE_RULE_FAILED && cause != MK_CAUSE_PAUSED)

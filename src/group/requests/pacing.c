@@ -173,7 +173,7 @@ static void pacing_tell(struct mk_group *g, bool querying)
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
 
-        if (m->up && m->conv != NULL && mk_link_speaks(m->conv->link, MK_PROTOCOL_QUERIES))
+        if (m->up && m->conv != NULL)
             mk_member_send(m, &msg);
     }
 }

@@ -310,7 +310,7 @@ static void proving_answer_unsigned(struct proving_round *r, const struct mk_wai
     if (!fits) {
         mk_buf_clear(&proofs);
         proving_send_pieces(r->g, x, o);
-    } else if (x->conv != NULL && mk_link_speaks(x->conv->link, MK_PROTOCOL_LIVENESS)) {
+    } else if (x->conv != NULL) {
         proving_share(r, x, o);
     }
     mk_exec_send_answer(x, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
@@ -350,7 +350,7 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
     struct mk_fault why;
 
     /* A client that never sends its command here knows that only the successor can apply it. */
-    if (mk_carry_has_successor(g) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
+    if (mk_carry_has_successor(g)) {
         mk_fault(&why, 0, MK_CARRY_RULE);
         mk_fault_set_carried(&why);
         mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, &why);
@@ -361,7 +361,7 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         return;
     }
     /* A command that is never signed needs no cancellation (reader/refusals.c). */
-    if (!x->may_write && mk_link_speaks(x->conv->link, MK_PROTOCOL_CANCEL)) {
+    if (!x->may_write) {
         const int rv = mk_exec_refusal(x, &why);
 
         mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, rv, &why);

@@ -97,7 +97,7 @@ void mk_signed_forwarded_in(struct mk_member *m, const struct mk_forward_write *
     if (!mk_state_tolerates_liars(m->g->st))
         return; /* not applied here yet; the sender tries again */
     if (f->write.barrier && !mk_barriers_are_valid(m->g, &f->write))
-        return; /* a member of an older build does not check that */
+        return; /* the sender may be faulty */
     w = mk_waiter_new(MK_WAITER_MEMBER, f->id, false);
     w->member = m;
     mk_list_add_tail(&m->waiters, &w->owner);

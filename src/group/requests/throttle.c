@@ -11,7 +11,6 @@
 #include "group/requests/pending.h"
 #include "state/writes.h"
 
-#include <internal/levels.h>
 #include <mosaik/cause.h>
 
 #define THROTTLE_WINDOW_NS (100 * MK_MS)
@@ -210,15 +209,14 @@ static bool throttle_applies_to(const struct mk_group *g, const struct mk_pendin
     return true;
 }
 
-/* A Write is applied as a whole. A client that is told `busy` signs its commands singly, but one of
- * release 0.5.0 or earlier would send the same Write for ever. */
+/* A Write is applied as a whole. A client that is told `busy` signs its commands singly. */
 static bool throttle_must_split(struct mk_group *g, const struct mk_pending *p)
 {
     const struct mk_conv *c =
         mk_container_of(p->waiters.next, struct mk_waiter, node)->client->conv;
     const struct mk_bytes entry = throttle_entry(p);
 
-    return mk_entry_weight(entry) > 1 && c != NULL && mk_link_speaks(c->link, MK_PROTOCOL_BUSY) &&
+    return mk_entry_weight(entry) > 1 && c != NULL &&
            mk_costs_measured_ns(&g->throttle.active->costs, entry, mk_now(g->env)) >
                THROTTLE_WRITE_NS &&
            !mk_costs_is_repeat(g->st, &p->sender, entry);

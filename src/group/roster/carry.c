@@ -162,7 +162,7 @@ void mk_carry_give(struct mk_group *g, struct mk_member *m)
 {
     const struct mk_carried *c = carry_certificate(g);
 
-    if (c != NULL && m->newest >= MK_PROTOCOL_CARRY)
+    if (c != NULL)
         mk_member_send(m, &(struct mk_member_message){mk_member_message_Carried, .u.carried = *c});
 }
 
@@ -334,7 +334,7 @@ static void carry_vote(struct mk_carrying *x)
         struct mk_member *m = g->members.v[i];
         const struct mk_carry_vote *theirs = &x->p.votes[i];
 
-        if (i != g->members.self && m->up && !m->given && m->newest >= MK_PROTOCOL_CARRY)
+        if (i != g->members.self && m->up && !m->given)
             m->given = mk_member_send(
                 m, &(struct mk_member_message){mk_member_message_Carried,
                                                .u.carried = {x->p.own, {&own->by, 1}}});

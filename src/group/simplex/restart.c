@@ -259,13 +259,12 @@ bool mk_sx_restart_allows_votes(const struct mk_sx *x)
     return !x->restart.record.is_restored && !restart_awaits_others(x);
 }
 
-/* On a new link, its report may still be on its way. Release 0.6.0 sends none without a recovery.
- */
+/* On a new link, its report may still be on its way. */
 static bool restart_is_unaware(const struct mk_sx *x, const struct mk_member *m)
 {
     const struct mk_sx_peer *p = &x->peers[m->i];
 
-    return m->up && (p->has_reported || m->newest < MK_PROTOCOL_REPORTS) &&
+    return m->up && p->has_reported &&
            !mk_id_eq(&p->report.record.recovery, &x->restart.record.recovery);
 }
 

@@ -258,18 +258,11 @@ static uint64_t fetch_ahead(const struct mk_fetching *f)
 static bool fetch_want(struct mk_group *g, uint64_t offset)
 {
     struct mk_fetching *f = g->snap_fetch.running;
-    struct mk_member *m = fetch_giver(f);
-    struct mk_member_message msg = {
-        .tag = mk_member_message_SnapWant,
-        .u.snap_want = {.index = f->index, .offset = offset},
-    };
+    const struct mk_member *m = fetch_giver(f);
+    const struct mk_snap_want want = {.index = f->index, .offset = offset};
 
-    if (m == NULL || !m->up)
-        return false;
-    if (!mk_link_speaks(m->conv->link, MK_PROTOCOL_BULK))
-        return mk_member_send(m, &msg);
-    return fetch_open(g, m->conv->link) &&
-           mk_conv_send_datum(f->conv, &mk_snap_want_type, &msg.u.snap_want) == 0;
+    return m != NULL && m->up && fetch_open(g, m->conv->link) &&
+           mk_conv_send_datum(f->conv, &mk_snap_want_type, &want) == 0;
 }
 
 static void fetch_finish(struct mk_fetching *f)

@@ -5,8 +5,7 @@
  * chunks' hashes, which it asks for first.
  *
  * Wants and chunks have a conversation of their own, so that the group's other messages pass them,
- * and the next chunk is read only when that has taken the last. An older build asks, and is
- * answered, in the group's conversation.
+ * and the next chunk is read only when that has taken the last.
  *
  * While commits are under way it gives half of the time only: each chunk is followed by a pause
  * as long as it took, since the asker's disk, the links and the processors are often shared with
@@ -55,16 +54,10 @@ struct mk_giving {
 static void give_send_chunk(struct mk_member *m, uint64_t index, uint64_t offset,
                             struct mk_bytes bytes)
 {
-    struct mk_member_message msg = {
-        .tag = mk_member_message_SnapChunk,
-        .u.snap_chunk = {.index = index, .offset = offset, .bytes = bytes},
-    };
     struct mk_buf head = {0};
 
-    if (m->chunks.conv == NULL) {
-        mk_member_send(m, &msg);
+    if (m->chunks.conv == NULL) /* it was closed during the read */
         return;
-    }
     mk_put_varint(&head, index); /* a SnapChunk, without a copy of its bytes */
     mk_put_varint(&head, offset);
     mk_put_varint(&head, bytes.n);
@@ -285,7 +278,7 @@ static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     return 0;
 }
 
-void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_snap_want *w)
+static void give_wanted(struct mk_group *g, struct mk_member *m, const struct mk_snap_want *w)
 {
     struct mk_fault f = {{0}};
     struct mk_giving *x;
@@ -345,7 +338,7 @@ static void give_on_message(struct mk_conv *c, struct mk_bytes bytes)
     if (mk_decode(&want, &mk_snap_want_type, bytes, &arena, &f) != 0)
         mk_member_drop(m, MK_CLOSE_MALFORMED, f.text);
     else
-        mk_snap_wanted(m->g, m, &want);
+        give_wanted(m->g, m, &want);
     mk_arena_done(&arena);
 }
 

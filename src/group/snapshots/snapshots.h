@@ -40,7 +40,6 @@ void mk_snap_take_stop(struct mk_group *g); /* forgets the one that is being tak
 
 /* --- snap_give.c ------------------------------------------------------------------------------ */
 
-void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_snap_want *w);
 void mk_snap_give_stop(struct mk_member *m);
 void mk_snap_give_stop_below(struct mk_group *g, uint64_t index); /* giving any older snapshot */
 /** A conversation "snapshot": 0, or the close code that refuses it. */

@@ -114,10 +114,7 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_SnapOffer:
         mk_bypass_offered(m, &msg->u.snap_offer); /* a leader's offer travels in a raft message */
         break;
-    case mk_member_message_SnapWant:
-        mk_snap_wanted(g, m, &msg->u.snap_want);
-        break;
-    case mk_member_message_SnapChunk:
+    case mk_member_message_SnapChunk: /* from 0.7.0, if "snapshot" was closed during its read */
         mk_snap_chunk_received(g, m, &msg->u.snap_chunk);
         break;
     case mk_member_message_Forward:

@@ -5,7 +5,6 @@
 
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
-#include "group/core/older.h"
 #include "group/core/room.h"
 #include "group/raft/raft.h"
 #include "group/readers/serve.h"
@@ -112,13 +111,6 @@ static unsigned hub_malformed(const struct mk_fault *f, char detail[MK_REASON_MA
 {
     snprintf(detail, MK_REASON_MAX, "first message: %.200s", f->text);
     return MK_CLOSE_MALFORMED;
-}
-
-static unsigned hub_note_peer(struct mk_group *g, const struct mk_link *link, unsigned close)
-{
-    if (close == 0)
-        mk_older_note(g, link);
-    return close;
 }
 
 static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
@@ -249,7 +241,6 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
                                 char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, exec);
-    const struct mk_link *link = c->link;
     struct mk_arena arena = {0};
     struct mk_exec_hello hello;
     struct mk_fault f = {{0}};
@@ -263,7 +254,7 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
     else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
-        close = hub_note_peer(g, link, mk_exec_accept(g, c, &hello, detail));
+        close = mk_exec_accept(g, c, &hello, detail);
     mk_arena_done(&arena);
     return close;
 }
@@ -272,7 +263,6 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
                                    char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, surface);
-    const struct mk_link *link = c->link;
     struct mk_arena arena = {0};
     struct mk_surface_hello hello;
     struct mk_fault f = {{0}};
@@ -289,7 +279,7 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
     else if (hub_is_outside(g, detail) || mk_group_refuses_readers(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
-        close = hub_note_peer(g, link, mk_serve_accept(g->serve, c, &hello, detail));
+        close = mk_serve_accept(g->serve, c, &hello, detail);
     mk_arena_done(&arena);
     return close;
 }

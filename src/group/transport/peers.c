@@ -291,8 +291,8 @@ static bool peers_speaks(const struct mk_group *g)
            !mk_store_is_blocked(g->store) && !g->headroom.has_left;
 }
 
-static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
-                             struct mk_member_message *ret, struct mk_bytes shown[MK_TICKETS_MAX])
+static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret,
+                             struct mk_bytes shown[MK_TICKETS_MAX])
 {
     ret->tag = mk_member_message_Hello;
     ret->u.hello = (struct mk_member_hello){
@@ -309,8 +309,7 @@ static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
                                                                        : g->heads.caught_up,
         .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n, &g->stable_id)},
     };
-    /* An earlier build is refused for its protocol, which it must be able to read. */
-    if (mk_trusted_doubts(g) && mk_link_protocols(l).newest >= MK_PROTOCOL_TRUST) {
+    if (mk_trusted_doubts(g)) {
         struct mk_trust_hello whole = {ret->u.hello, *mk_trusted_at(g, 0)};
 
         ret->tag = mk_member_message_TrustHello;
@@ -323,7 +322,7 @@ static void peers_send_hello(struct mk_member *m)
     struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_member_message msg;
 
-    peers_fill_hello(m->g, m->conv->link, &msg, shown);
+    peers_fill_hello(m->g, &msg, shown);
     mk_member_send(m, &msg);
 }
 
@@ -366,7 +365,7 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
     struct mk_member_message msg;
     struct mk_bytes shown[MK_TICKETS_MAX];
 
-    peers_fill_hello(g, l, &msg, shown);
+    peers_fill_hello(g, &msg, shown);
     mk_member_retry_later(m);
     if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &peers_conv_cbs,
                            m) != 0)

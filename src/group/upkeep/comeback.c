@@ -72,7 +72,7 @@ static void comeback_ask(struct mk_group *g, uint64_t size)
 
         m->room.is_ready = false;
         if (i == g->members.self || !m->in_roster || l == NULL || question.holds == 0 ||
-            m->room.question != NULL || !mk_link_speaks(l, MK_PROTOCOL_COMEBACK))
+            m->room.question != NULL)
             continue;
         if (mk_conv_open_datum(l, &m->room.question, "room", &mk_room_question_type, &question,
                                &comeback_cbs, m) != 0)

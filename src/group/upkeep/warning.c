@@ -1,6 +1,6 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
- * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, a member that
- * is not believed, and an observer that must be upgraded. */
+ * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
+ * that is not believed. */
 #include "group/upkeep/warning.h"
 
 #include "group/admin/code_in_force.h"
@@ -18,7 +18,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define OLDER_SHOWN_NS (30 * MK_S) /* a composite that still waits asks again well within this */
 #define REPEAT_NS (600 * MK_S)
 #define MS_PER_S 1000u
 
@@ -35,20 +34,8 @@ enum warning_kind {
     WARNING_AHEAD,
     WARNING_TERMS,
     WARNING_OUTVOTED,
-    WARNING_SPLIT,
-    WARNING_OLDER
+    WARNING_SPLIT
 };
-
-void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface)
-{
-    snprintf(g->warning.older, sizeof g->warning.older,
-             "node %.16s runs an older release, and waits for %.64s, which has gained fields or "
-             "variants; "
-             "its owners must upgrade every member of its committee",
-             MK_HEX(peer), surface);
-    g->warning.older_until_ns = mk_now(g->env) + OLDER_SHOWN_NS;
-    mk_group_changed(g);
-}
 
 #define HANGS_NS (2 * MK_S)
 
@@ -175,10 +162,6 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
     if (warning_ahead(g, wall, out))
         return WARNING_AHEAD;
     /* The rest comes last, since any reader can cause it. */
-    if (mk_now(g->env) < g->warning.older_until_ns) {
-        snprintf(out, MK_REASON_MAX, "%s", g->warning.older);
-        return WARNING_OLDER;
-    }
     if (warning_dissent(g, /* outvoted= */ true, out))
         return WARNING_OUTVOTED;
     return warning_dissent(g, /* outvoted= */ false, out) ? WARNING_SPLIT : WARNING_NONE;
@@ -257,7 +240,6 @@ enum mk_why mk_group_warning_cause(const struct mk_group *g)
     const enum warning_kind kind = warning_find(g, text);
 
     return kind == WARNING_NONE                                ? MK_WHY_NONE
-           : kind == WARNING_OLDER                             ? MK_WHY_OLDER_READER
            : kind == WARNING_OUTVOTED || kind == WARNING_SPLIT ? MK_WHY_DISSENT
                                                                : MK_WHY_OTHER;
 }

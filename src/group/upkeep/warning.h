@@ -5,12 +5,9 @@
 #include "group/group.h"
 #include "group/parts/parts.h"
 
-/* Takes the linked members and the quorum, as unsigned. Surveys of release 0.6.0 look for its
- * words. */
+/* Takes the linked members and the quorum, as unsigned. */
 #define MK_FORMAT_BELOW_QUORUM "%u members are linked and the quorum is %u: start the others"
 
-/** That node is refused a surface, whose commits its release would lose. */
-void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
 /** After rules have run: the time that they took must not count as a disk that hangs. */
 void mk_warning_note_busy(struct mk_group *g);
 /** Why writes cannot succeed although there is a leader, and in ret the words for it; or else

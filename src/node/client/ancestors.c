@@ -137,7 +137,7 @@ void mk_bond_omit_ancestry(struct mk_bond *b)
     b->omits_ancestry = true;
 }
 
-/* Released verifiers expect the hand-overs first, and the newest roster last. */
+/* A proof has the hand-overs first, and the newest roster last. */
 struct mk_proof_chain mk_ancestors_add(const struct mk_bond *b, struct mk_proof_chain chain,
                                        struct mk_arena *arena)
 {

@@ -60,30 +60,11 @@ static void exec_call_cb(struct mk_call *call, int status, const struct mk_outco
         x->cb(x, status, outcome, status != 0 ? mk_exec_advise(&advised, fault) : fault);
 }
 
-void mk_exec_note_vouched(struct mk_bond *b, int status, const struct mk_poll_result *r)
-{
-    const bool is_unanswered = status == MK_ETIMEDOUT || status == MK_EUNREACHABLE ||
-                               status == MK_ENOMAJORITY || status == MK_ECANCELED;
-
-    if (r == NULL || is_unanswered)
-        return;
-    if (r->vouched == MK_VOUCHED_OLDER_MEMBERS)
-        mk_fault_for(&b->network->answer_warning, 0, MK_CAUSE_NOT_CERTIFIED,
-                     "the answer of %.*s is one member's claim: %s", (int)b->reference.label.n,
-                     b->reference.label.p, mk_vouched_reason(r->vouched));
-}
-
-struct mk_fault mk_network_answer_warning(const struct mk_network *n)
-{
-    return n->answer_warning;
-}
-
 static void exec_polled_cb(struct mk_polling *p, int status, const struct mk_poll_result *result,
                            const struct mk_fault *fault)
 {
     struct exec_call *c = mk_container_of(p, struct exec_call, polling);
 
-    mk_exec_note_vouched(c->bond, status, result);
     exec_call_cb(&c->call, status, status == 0 ? result->outcome : NULL, fault);
 }
 

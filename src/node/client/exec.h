@@ -13,8 +13,5 @@ int mk_exec_not_started(const struct mk_bond *b, int rv, bool has_left, struct m
  * was interrupted, and the caller must cancel the read. */
 [[nodiscard]] int mk_read_wait_for(struct mk_bond *b, struct mk_wait *w, uint32_t timeout_ms,
                                    struct mk_fault *reterr);
-struct mk_poll_result;
-/** Keeps mk_network_answer_warning() for a query that has ended. r may be NULL. */
-void mk_exec_note_vouched(struct mk_bond *b, int status, const struct mk_poll_result *r);
 
 #endif

@@ -95,7 +95,7 @@ static void transfer_closed(struct mk_conv *c, unsigned close, const char *detai
     else if (close == MK_CLOSE_REFUSED)
         mk_file_transfer_leave(t, MK_EREFUSED, !t->served, why);
     else if (close == MK_CLOSE_NO_PROTOCOL)
-        mk_file_transfer_leave(t, MK_ENOTSUP, true, "it serves no files; upgrade it");
+        mk_file_transfer_leave(t, MK_ENOTSUP, true, "it serves no files");
     else
         mk_file_transfer_leave(t, MK_EUNREACHABLE, false, why);
 }

@@ -27,7 +27,7 @@ MK_STRUCT_DECLARE(mk_history_question, MK_HISTORY_QUESTION_TABLE)
 
 /** Zero it and set cb. It has no timeout of its own. */
 struct mk_history_download {
-    /** 0 and the answer, lent. MK_ENOTSUP: the peer is of 0.5.0. MK_EREFUSED: it has none yet. */
+    /** 0 and the answer, lent. MK_ENOTSUP: the peer is no host. MK_EREFUSED: it has none yet. */
     void (*cb)(struct mk_history_download *d, int status, struct mk_bytes answer);
     struct mk_conv *conv; /* NULL unless it is under way */
     struct mk_history_question question;

@@ -66,7 +66,6 @@ static void query_end(struct query_job *job, int status, const struct mk_poll_re
     }
     if (status == 0)
         mk_bond_remember(job->bond, false);
-    mk_exec_note_vouched(job->bond, status, r);
     if (job->user != NULL) {
         job->user->impl = NULL;
         job->user->cb(job->user, status, &result, status != 0 ? mk_exec_advise(&why, fault) : NULL);
@@ -105,14 +104,14 @@ static void query_called_cb(struct mk_call *call, int status, const struct mk_ou
 static int query_start(struct query_job *job, const struct mk_query_request *request)
 {
     struct mk_bond *b = job->bond;
-    const struct mk_poll_options o = {.must_certify = request->mode == MK_QUERY_CERTIFIED,
-                                      .timeout_ms = request->timeout_ms};
+    const struct mk_poll_options o = {.timeout_ms = request->timeout_ms};
 
     if (request->with_proof) {
         mk_buf_put(&job->query, request->query.p, request->query.n);
         return query_poll_for_proof(job, request->timeout_ms);
     }
-    if (o.must_certify || (request->mode == MK_QUERY_BY_TRUST && mk_bond_tolerates_liars(b)))
+    if (request->mode == MK_QUERY_CERTIFIED ||
+        (request->mode == MK_QUERY_BY_TRUST && mk_bond_tolerates_liars(b)))
         return mk_client_poll(b->client, &job->polling, request->query, &o);
     job->why = request->mode == MK_QUERY_ONE_MEMBER ? MK_VOUCHED_ONE_MEMBER : MK_VOUCHED_TRUSTED;
     return mk_client_query(b->client, &job->call, request->query, MK_READ_LINEAR,

@@ -8,7 +8,6 @@
 
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
-#include "group/core/older.h"
 #include "group/core/restraints.h"
 #include "group/files/disk.h"
 #include "group/files/files.h"
@@ -380,7 +379,6 @@ static void freed_try_carried(struct mk_host *old, struct mk_freeing when, struc
 
     mk_group_status(old->group, &status);
     f.when = when;
-    f.carried.has_met_older = mk_older_was_met(old->group);
     f.carried.has_readers = status.readers > 0;
     f.carried.has_leader = status.has_leader;
     obstacle = mk_freeing_obstacle(&f);

@@ -28,8 +28,6 @@ static enum mk_obstacle freeing_check_needless(const struct mk_freeing_facts *f)
 static enum mk_obstacle freeing_check_carried(const struct mk_freeing_facts *f)
 {
     const enum mk_obstacle needed = freeing_check_needless(f);
-    const uint64_t grace_ms =
-        f->when.grace_ms == 0 && f->carried.has_met_older ? MK_FREED_OLDER_MS : f->when.grace_ms;
 
     if (!f->next.is_here)
         return MK_OBSTACLE_NO_SUCCESSOR;
@@ -37,7 +35,7 @@ static enum mk_obstacle freeing_check_carried(const struct mk_freeing_facts *f)
         return needed;
     if (!f->next.has_snapshot || !f->next.has_files)
         return MK_OBSTACLE_STATE_MISSING;
-    if (f->needless_ms < grace_ms)
+    if (f->needless_ms < f->when.grace_ms)
         return MK_OBSTACLE_GRACE;
     if (!f->carried.is_certified) /* or any committee could claim to be its successor */
         return MK_OBSTACLE_UNCERTIFIED;

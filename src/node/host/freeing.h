@@ -39,7 +39,7 @@ struct mk_freeing_facts {
     uint64_t needless_ms; /* since the grace began */
     struct {
         bool is_certified; /* a quorum of the old roster has handed its state to the successor */
-        bool has_met_older, has_readers, has_leader;
+        bool has_readers, has_leader;
         bool is_erasing, has_entries;
         uint64_t snapshot_bytes;
     } carried;

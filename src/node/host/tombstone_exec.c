@@ -9,7 +9,6 @@
 #include "state/state_int.h"
 
 #include <internal/cause.h>
-#include <internal/levels.h>
 
 #define TOMBSTONE_BEGUN_MAX 256u
 
@@ -113,8 +112,7 @@ static bool tombstone_say(struct mk_conv *c, uint64_t id, uint8_t step, int err,
 static bool tombstone_say_waiting(struct mk_conv *c, uint64_t id, const struct mk_fault *why)
 {
     uint8_t room[MK_EXEC_WAITING_LEN];
-    const struct mk_exec_answer a = {id, 0,
-                                     mk_exec_waiting(c->link, why, /* in_time= */ false, room)};
+    const struct mk_exec_answer a = {id, 0, mk_exec_waiting(why, /* in_time= */ false, room)};
 
     return mk_conv_send_datum(c, &mk_exec_answer_type, &a) == 0;
 }
@@ -171,7 +169,7 @@ static bool tombstone_answer(struct tombstone_client *x, const struct mk_exec_re
         return tombstone_say(c, r->u.poll.id, 1, MK_ERETIRED, &x->retired);
     if (r->tag != mk_exec_request_Time)
         return true;
-    if (x->is_carried && mk_link_speaks(c->link, MK_PROTOCOL_CARRY))
+    if (x->is_carried)
         return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, MK_ERETIRED, &x->retired);
     return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){""});
 }

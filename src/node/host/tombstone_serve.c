@@ -137,13 +137,11 @@ void mk_tombstone_explain(const struct mk_tombstone *t, struct mk_fault *ret)
 }
 
 /* A follower that is behind must get its commits from the successor, and not a gap from here. */
-static unsigned tombstone_refusal(const struct mk_conv *c, const struct mk_tombstone *t,
+static unsigned tombstone_refusal(const struct mk_tombstone *t,
                                   const struct mk_surface_hello *hello)
 {
     const struct mk_last_head *last = tombstone_head(t, &hello->surface);
 
-    if (mk_link_protocols(c->link).newest < MK_PROTOCOL_RETIRE)
-        return MK_CLOSE_REFUSED;
     if (last == NULL)
         return mk_carry_is_marker(&t->marker) ? MK_CLOSE_OTHER_DEPLOYMENT : MK_CLOSE_NOT_FOUND;
     return tombstone_is_behind(&hello->from, &last->certificate.head) && !last->entries.some
@@ -161,7 +159,7 @@ unsigned mk_tombstone_accept_reader(struct mk_list *guests, struct mk_conv *c,
     struct mk_arena arena = {0};
     const struct mk_bytes marker = mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker);
     unsigned close =
-        hello->from.tag == mk_from_Held ? MK_CLOSE_NOT_FOUND : tombstone_refusal(c, t, hello);
+        hello->from.tag == mk_from_Held ? MK_CLOSE_NOT_FOUND : tombstone_refusal(t, hello);
     const struct mk_last_head *last;
     struct tombstone_reader *r;
 

@@ -2,7 +2,6 @@
 #include "node/host/tombstones.h"
 
 #include "group/core/core.h"
-#include "group/core/older.h"
 #include "group/roster/roster.h"
 #include "node/host/history.h"
 
@@ -85,12 +84,9 @@ void mk_node_keep_history(struct mk_node *n)
 {
     mk_history_sync(n);
     mk_list_each_of (struct mk_host, h, &n->hosts, node) {
-        const struct mk_peers *peers = &mk_group_roster(h->group)->peers;
         struct mk_arena arena = {0};
         bool over;
 
-        for (size_t i = 0; i < peers->n; i++)
-            mk_older_note(h->group, mk_net_link(n->network->net, &peers->v[i]));
         if (mk_group_marker(h->group, &over).n > 0)
             (void)mk_tombstone_keep(h, &arena);
         mk_arena_done(&arena);

@@ -45,7 +45,8 @@ static void present_cb(struct mk_exec *x, int status, const struct mk_outcome *o
         t->commit =
             (struct mk_opt_id){mk_bond_tolerates_liars(r->bond), outcome->commits.v[0].commit};
     } else if (status == 0) {
-        r->target_status = mk_fault(&r->target_fault, MK_ENOTSUP, "the members are too old");
+        r->target_status =
+            mk_fault(&r->target_fault, MK_ENOTSUP, "a member named no newest commit");
     } else if (status != MK_EREFUSED || mk_is_acl_refusal(status, fault)) {
         r->target_status = status;
         r->target_fault = *fault;

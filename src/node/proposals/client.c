@@ -44,10 +44,6 @@ static int client_ask(const struct mk_proposals_client *c, struct mk_proposal_an
     if (answer.status == 0)
         return mk_proposal_answer_read(ret, mk_arena_keep_bytes(a, &answer.json), a, reterr);
     mk_buf_done(&answer.json);
-    if (mk_fault_cause(&answer.fault) == MK_CAUSE_UNSUPPORTED)
-        return mk_fault(reterr, MK_ENOTSUP,
-                        "the node at %s runs a release without proposals; upgrade it first",
-                        host_port);
     mk_fault_from(reterr, 0, &answer.fault, "%s", answer.fault.text);
     return answer.status;
 }

@@ -145,7 +145,7 @@ static enum mk_proposal_state disk_load_state(struct mk_env *e, const struct mk_
         mk_proposal_has_ended(b.p[0]))
         state = b.p[0];
     else
-        state = mk_proposal_state_from_older(/* has_ended= */ true, s->outcome);
+        state = mk_proposal_state_from_older(s->outcome);
     mk_buf_done(&b);
     return state;
 }

@@ -1,8 +1,6 @@
 /* serve.c - answers the protocol "proposals". */
 #include "node/proposals/parts.h"
 
-#include <internal/levels.h>
-
 #include <stdio.h>
 
 struct serving {
@@ -135,8 +133,6 @@ static unsigned serve_accept(struct mk_service *service, struct mk_conv *c, stru
         s.answer.tag = mk_proposal_answer_Refused;
         s.answer.u.refused = (struct mk_proposal_refusal){(uint8_t)-rv, mk_str_of(why.text)};
     }
-    if (!mk_link_speaks(c->link, MK_PROTOCOL_CAUSES))
-        mk_proposal_answer_for_older(&s.answer);
     c->cbs = &cbs;
     rv = mk_conv_send_datum(c, &mk_proposal_answer_type, &s.answer);
     mk_buf_done(&s.bytes);

@@ -9,7 +9,6 @@ MK_ENUM_DEFINE(mk_proposal_question, "ProposalQuestion", MK_PROPOSAL_QUESTION_TA
 MK_OPTION_DEFINE(mk_proposal_caller, mk_peer_signature)
 MK_STRUCT_DEFINE(mk_proposal_request, "ProposalRequest", MK_PROPOSAL_REQUEST_TABLE)
 MK_STRUCT_DEFINE(mk_proposal_refusal, "ProposalRefusal", MK_PROPOSAL_REFUSAL_TABLE)
-MK_STRUCT_DEFINE(mk_proposal_older_view, "ProposalOlderView", MK_PROPOSAL_OLDER_VIEW_TABLE)
 MK_ENUM_DEFINE(mk_proposal_answer, "ProposalAnswer", MK_PROPOSAL_ANSWER_TABLE)
 MK_STRUCT_DEFINE(mk_gathered, "GatheredSignature", MK_GATHERED_TABLE)
 MK_STRUCT_DEFINE(mk_stored_proposal, "StoredProposal", MK_STORED_PROPOSAL_TABLE)
@@ -20,25 +19,6 @@ void mk_proposal_caller_message(struct mk_buf *out, const struct mk_peer *link,
     mk_buf_put_str(out, "mosaik.proposal.caller.v1");
     mk_buf_put(out, link->b, sizeof link->b);
     mk_buf_put(out, server->b, sizeof server->b);
-}
-
-void mk_proposal_answer_for_older(struct mk_proposal_answer *io)
-{
-    const struct mk_proposal_view *v = &io->u.view;
-
-    if (io->tag == mk_proposal_answer_View)
-        *io = (struct mk_proposal_answer){
-            mk_proposal_answer_OlderView,
-            .u.older = {v->hash, v->record, v->summary, v->note, v->ended, v->backed, v->missing}};
-}
-
-static struct mk_proposal_answer wire_from_older(struct mk_proposal_older_view v)
-{
-    const uint8_t state = (uint8_t)mk_proposal_state_from_older(v.ended, v.note);
-
-    return (struct mk_proposal_answer){
-        mk_proposal_answer_View,
-        .u.view = {v.hash, v.record, v.summary, v.note, v.ended, v.backed, v.missing, state}};
 }
 
 int mk_proposal_answer_read(struct mk_proposal_answer *ret, struct mk_bytes in, struct mk_arena *a,
@@ -52,8 +32,6 @@ int mk_proposal_answer_read(struct mk_proposal_answer *ret, struct mk_bytes in, 
     if (ret->tag == mk_proposal_answer_Refused)
         return mk_fault(reterr, refused->error != 0 ? -(int)refused->error : MK_EREFUSED, "%.*s",
                         (int)refused->reason.n, refused->reason.p);
-    if (ret->tag == mk_proposal_answer_OlderView)
-        *ret = wire_from_older(ret->u.older);
     if (ret->tag != mk_proposal_answer_View)
         return 0;
     /* A later release may have more states. None of them is taken for a success. */

@@ -47,14 +47,12 @@ MK_STRUCT_DECLARE(mk_proposal_request, MK_PROPOSAL_REQUEST_TABLE)
     F(S, mk_text, reason)
 MK_STRUCT_DECLARE(mk_proposal_refusal, MK_PROPOSAL_REFUSAL_TABLE)
 
-MK_STRUCT_DECLARE(mk_proposal_older_view, MK_PROPOSAL_OLDER_VIEW_TABLE)
-#define MK_PROPOSAL_ANSWER_TABLE(F, S)                \
-    F(S, Refused, 0, mk_proposal_refusal, refused)    \
-    F(S, OlderView, 1, mk_proposal_older_view, older) \
-    F(S, Want, 2, mk_proposal_place, want)            \
-    F(S, Hashes, 3, mk_ids, hashes)                   \
-    F(S, Chunk, 4, mk_proposal_chunk, chunk)          \
-    F(S, View, 5, mk_proposal_view, view) /* on a link that speaks MK_PROTOCOL_CAUSES */
+#define MK_PROPOSAL_ANSWER_TABLE(F, S)             \
+    F(S, Refused, 0, mk_proposal_refusal, refused) \
+    F(S, Want, 2, mk_proposal_place, want)         \
+    F(S, Hashes, 3, mk_ids, hashes)                \
+    F(S, Chunk, 4, mk_proposal_chunk, chunk)       \
+    F(S, View, 5, mk_proposal_view, view)
 MK_ENUM_DECLARE(mk_proposal_answer, MK_PROPOSAL_ANSWER_TABLE)
 
 /** The signature of the link's peer over a change of that committee. */
@@ -64,7 +62,7 @@ MK_ENUM_DECLARE(mk_proposal_answer, MK_PROPOSAL_ANSWER_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_gathered, MK_GATHERED_TABLE)
 
-/* Earlier releases read this file, so the state has one of its own (disk.c). */
+/* The state has a file of its own (disk.c). */
 #define MK_STORED_PROPOSAL_TABLE(F, S)                              \
     F(S, mk_proposal_record, record)                                \
     F(S, mk_opt_peer, sponsor) /* whose limits it counts against */ \
@@ -76,12 +74,9 @@ MK_STRUCT_DECLARE(mk_stored_proposal, MK_STORED_PROPOSAL_TABLE)
 /** Appends what a key signs to let the peer `link` ask the node `server` in its name. */
 void mk_proposal_caller_message(struct mk_buf *out, const struct mk_peer *link,
                                 const struct mk_peer *server);
-/** Decodes an answer, and verifies its record. A refusal becomes its error, and an OlderView a
- * View. Lent from in and a. */
+/** Decodes an answer, and verifies its record. A refusal becomes its error. Lent from in and a. */
 [[nodiscard]] int mk_proposal_answer_read(struct mk_proposal_answer *ret, struct mk_bytes in,
                                           struct mk_arena *a, struct mk_fault *reterr);
-/** Turns a View into an OlderView, and leaves any other answer as it is. */
-void mk_proposal_answer_for_older(struct mk_proposal_answer *io);
 /** The chunk of content that begins at offset; empty past the end. */
 struct mk_bytes mk_proposal_chunk_at(struct mk_bytes content, uint32_t offset);
 /** Adds or replaces a peer's decision, unless the record is full (record.c); lent from a. */

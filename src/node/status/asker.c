@@ -2,7 +2,7 @@
  *
  *   warrant = id("mosaik.asker.v1") || peer || signature over that id and the link's key
  *
- * It ends the opening of a conversation. An older node reads it as stable ids that it lacks. */
+ * It ends the opening of a conversation. */
 #include <internal/asker.h>
 
 #include "node/status.h"

@@ -38,7 +38,7 @@ static bool health_leads(const struct health_member *m)
     return m->c->state == MK_REPORTED_LEADING && !m->is_contradicted;
 }
 
-/* Up to release 0.4.0 a full disk stops a member. */
+/* A member that could not start, or complete a write, for lack of space. */
 static bool health_failed_for_space(const struct health_member *m)
 {
     return m->c->state == MK_REPORTED_FAILED && m->c->why.cause == MK_WHY_DISK_FULL;
@@ -209,7 +209,6 @@ static void health_check_files(struct mk_health *h, const struct health_member *
     }
 }
 
-/* A node of an earlier build does not name its first roster. */
 static bool health_edited(const struct mk_component_status *c, const struct mk_reference *r)
 {
     return c->has_first_roster && r->has_version0 && mk_id_eq(&c->deployment, &r->deployment) &&
@@ -259,7 +258,7 @@ static const struct health_member *health_blocking_clock(const struct mk_health 
         for (const struct health_member *o = members; o < members + h->n; o++) {
             const uint64_t theirs = o->c->clock_ms;
 
-            if (o->c != &mk_no_component && theirs == 0) /* an older build does not say */
+            if (o->c != &mk_no_component && theirs == 0)
                 return NULL;
             answered += theirs != 0;
             faster += theirs > ms;

@@ -35,7 +35,6 @@ static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str a
                        const struct mk_operate *o, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct mk_status_answer answer;
-    struct mk_link *link;
     struct mk_peer peer;
     char host_port[MK_HOST_PORT_MAX];
     struct mk_buf first = {0};
@@ -54,23 +53,6 @@ static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str a
         mk_network_ask(n, "operate", mk_buf_bytes(&first), &peer, &answer, 1, timeout_ms);
         rv = operate_status_of(&answer, out, reterr);
     }
-    link = mk_net_link(n->net, &peer);
-    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && link != NULL &&
-        mk_link_protocols(link).newest < MK_PROTOCOL_RETIRE)
-        rv = mk_fault(
-            reterr, MK_ENOTSUP,
-            "retire: the node at %s runs a build that cannot retire; upgrade every member first",
-            host_port);
-    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Handover && link != NULL &&
-        mk_link_protocols(link).newest < MK_PROTOCOL_HANDOVER)
-        rv =
-            mk_fault(reterr, MK_ENOTSUP,
-                     "handover: the node at %s runs a build without it; upgrade every member first",
-                     host_port);
-    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Failures && link != NULL &&
-        mk_link_protocols(link).newest < MK_PROTOCOL_ACCESS)
-        rv = mk_fault(reterr, MK_ENOTSUP,
-                      "its release keeps failures only in its log; ask its owner to upgrade");
     mk_discovery_unwant(n->discovery, &peer);
     mk_buf_done(&first);
     mk_buf_done(&answer.json);

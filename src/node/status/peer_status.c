@@ -128,8 +128,6 @@ static struct mk_reported_reason peer_reason(const json_t *o, const char *key,
 
     if (r.text[0] == '\0')
         r.cause = MK_WHY_NONE;
-    else if (!peer_has(o, cause_key))
-        r.cause = mk_why_from_older(mk_str_of(r.text));
     for (size_t i = MK_WHY_OTHER; r.cause == MK_WHY_OTHER && i < MK_COUNT(peer_why_names); i++) {
         if (peer_says(o, cause_key, peer_why_names[i]))
             r.cause = (enum mk_why)i;
@@ -434,9 +432,6 @@ static void peer_read_routes(struct mk_peer_status *io)
 
 static enum mk_proposal_state peer_proposal_state(const json_t *o)
 {
-    if (!peer_has(o, "state"))
-        return mk_proposal_state_from_older(/* has_ended= */ false,
-                                            mk_str_of(peer_text(o, "note")));
     for (enum mk_proposal_state s = 0; s < MK_PROPOSAL_STATES; s++) {
         if (peer_says(o, "state", mk_proposal_state_name(s)))
             return s;

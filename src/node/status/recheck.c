@@ -5,8 +5,6 @@
 #include "node/status.h"
 #include "node/status/stall.h"
 
-#include <internal/levels.h>
-
 #define RECHECK_FIRST_PAUSE_NS (5 * MK_MS)
 #define RECHECK_PAUSE_MAX_NS (250 * MK_MS)
 
@@ -43,7 +41,7 @@ static bool recheck_ask(struct mk_recheck *r, const struct mk_peer *about,
         return r->question.done;
     if (!is_direct)
         mk_buf_put(&first, about->b, sizeof about->b);
-    if (r->status == NULL && (is_direct || mk_link_speaks(link, MK_PROTOCOL_PROBES)))
+    if (r->status == NULL)
         mk_buf_put(&first, stable_ids.p, stable_ids.n);
     done =
         mk_question_poll(&r->question, is_direct ? "status" : MK_STATUS_OF, mk_buf_bytes(&first));

@@ -104,7 +104,7 @@ size_t mk_stall_witnesses(size_t n)
     return mk_min(n, mk_max(2, mk_tolerance_of(MK_TRUST_MAJORITY, n).to_forge));
 }
 
-/* A member that nobody has asked for a certificate, or one of release 0.5.0, has only the ages. */
+/* A member that nobody has asked for a certificate has only the ages. */
 static uint64_t stall_waited_ms(const struct mk_component_status *component)
 {
     uint64_t ms = component->stall.waited_ms;

@@ -6,7 +6,6 @@
 #include "node/status/question.h"
 
 #include <internal/cleanup.h>
-#include <internal/levels.h>
 
 #include <string.h>
 
@@ -56,8 +55,7 @@ bool mk_question_poll(struct mk_question *q, const char *proto, struct mk_bytes 
     if (l != NULL) {
         q->asked = true;
         mk_buf_put(&opening, first.p, first.n);
-        if ((strcmp(proto, "status") == 0 || strcmp(proto, MK_STATUS_OF) == 0) &&
-            mk_link_speaks(l, MK_PROTOCOL_PROBES))
+        if (strcmp(proto, "status") == 0 || strcmp(proto, MK_STATUS_OF) == 0)
             mk_asker_put(&opening, q->network);
         rv = mk_conv_open(l, &q->conv, proto, mk_buf_bytes(&opening), &answer_cbs, q);
         if (rv != 0)

@@ -1,12 +1,12 @@
 /* survey.c - see mosaik/survey.h.
  *
  * Each committee has a bond, which follows the signed chain of rosters (succession.c). The word of
- * members counts as well, because a change that is under way has no signatures yet, and a node of
- * an earlier build does not serve the chain. An operator signs the next roster from what a survey
- * found, so a peer is heard only on a committee whose roster has named it.
+ * members counts as well, because a change that is under way has no signatures yet. An operator
+ * signs the next roster from what a survey found, so a peer is heard only on a committee whose
+ * roster has named it.
  *
- * A member that cannot be dialed usually gets a relayed link. Where it does not (an earlier build,
- * or a relay that refuses guests), a member that is linked to it passes the question on
+ * A member that cannot be dialed usually gets a relayed link. Where it does not (a relay may
+ * refuse guests), a member that is linked to it passes the question on
  * (forward.c). */
 #include "net/path.h"
 #include "node/client/ended.h"

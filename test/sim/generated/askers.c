@@ -253,22 +253,10 @@ static void asker_poll(struct asker *a)
     MK_ASSERT(mk_client_poll(a->line.client, &a->polling, mk_buf_bytes(&a->query), &o) == 0);
 }
 
-/* As if their hellos had named the protocol before. The other members know better. */
-static void asker_hear_older_liars(struct asker *a)
-{
-    for (unsigned i = 0; i < run.c->n; i++) {
-        struct mk_link *link = mk_net_link(a->line.net, &run.c->peers[i]);
-
-        if (link != NULL && plan_is_liar(run.plan, i) && (run.plan->older >> i & 1) != 0)
-            link->protocols.newest = MK_PROTOCOL_POLLS - 1;
-    }
-}
-
 static void asker_wake(struct mk_timer *t)
 {
     struct asker *a = mk_container_of(t, struct asker, timer);
 
-    asker_hear_older_liars(a);
     if (a->asking == ASKING_LOOKUP) {
         asker_look_up(a);
     } else if (world_time(run.c->w) < askers.until_ms) {

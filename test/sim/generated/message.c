@@ -27,7 +27,7 @@ static struct message_layer message_outermost(struct message *m)
     case CHANNEL_CHUNKS:
         return (struct message_layer){&mk_snap_chunk_type, &m->member.u.snap_chunk};
     case CHANNEL_WANTS:
-        return (struct message_layer){&mk_snap_want_type, &m->member.u.snap_want};
+        return (struct message_layer){&mk_snap_want_type, &m->want};
     case CHANNEL_ANSWERS:
         return (struct message_layer){&mk_exec_answer_type, &m->answer};
     case CHANNEL_SURFACE:
@@ -63,8 +63,7 @@ bool message_decode(struct message *ret, enum channel channel, struct mk_bytes b
     struct message_layer outer;
 
     *ret = (struct message){channel};
-    ret->member.tag =
-        channel == CHANNEL_CHUNKS ? mk_member_message_SnapChunk : mk_member_message_SnapWant;
+    ret->member.tag = mk_member_message_SnapChunk; /* the kind of both channels of a snapshot */
     outer = message_outermost(ret);
     if (mk_decode(outer.value, outer.type, bytes, arena, NULL) != 0)
         return false;

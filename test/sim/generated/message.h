@@ -25,6 +25,7 @@ struct message {
     struct mk_sx_message driver;     /* within `member` */
     struct mk_logged input;          /* within `driver` */
     bool has_input;
+    struct mk_snap_want want;
     struct mk_exec_answer answer;
     struct mk_surface_message surface;
 };

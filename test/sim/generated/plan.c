@@ -150,8 +150,6 @@ static void plan_draw_askers(struct plan *p)
 
     p->has_askers = true;
     p->is_paced = prng_one_in(&r, 2);
-    if (prng_one_in(&r, 8))
-        p->older = p->liars;
     if (!prng_one_in(&r, 4)) {
         plan_add(p, &r, kinds_named("request.Poll"), ACTION_serve, /* is_late= */ false);
         if (!prng_one_in(&r, 4))
@@ -191,7 +189,7 @@ void plan_draw_for_node(struct plan *ret, unsigned seed)
                  PICK(&r, ACTION_withhold, ACTION_delay, ACTION_old, ACTION_alter, ACTION_alter),
                  /* is_late= */ false);
     /* The rest describes a simulated run, and would only lengthen the plan's words. */
-    ret->has_acl = ret->entries = ret->state_kb = ret->has_askers = ret->is_paced = ret->older = 0;
+    ret->has_acl = ret->entries = ret->state_kb = ret->has_askers = ret->is_paced = 0;
     ret->returning = ret->stopping = PLAN_NOBODY;
     for (unsigned i = 0; i < ret->n; i++)
         ret->hosts[i] = plan_plain_host;
@@ -216,7 +214,6 @@ static const struct plan_number plan_numbers[] = {
     {"stopping", offsetof(struct plan, stopping), PLAN_NOBODY},
     {"askers", offsetof(struct plan, has_askers)},
     {"paced", offsetof(struct plan, is_paced)},
-    {"older", offsetof(struct plan, older)},
     {NULL},
 };
 static const struct plan_number host_numbers[] = {

@@ -54,7 +54,6 @@ struct plan {
     unsigned stopping;   /* the honest host that stops at the end; or PLAN_NOBODY */
     unsigned has_askers; /* askers.h */
     unsigned is_paced;   /* the queries count as an author's */
-    unsigned older;      /* the liars that claim an older protocol to the askers, as bits */
     struct host hosts[CLUSTER_MEMBERS_MAX];
     struct rule rules[PLAN_RULES_MAX];
     size_t n_rules;

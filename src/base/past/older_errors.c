@@ -1,11 +1,10 @@
 /* older_errors.c - the cause of an error that came as a text alone (internal/cause.h).
  *
- * Releases up to 0.6.0 sent no cause, and a committee below protocol 8 certifies none. The forms
- * here are theirs. They are spelt out, since they must stay when a message is reworded. A rule can
- * imitate one, which is why later peers state the cause. */
+ * A refusal that was stored below protocol 8 has no cause, and neither has the note of a proposal
+ * that ended before 0.7.0. The forms here are theirs. They are spelt out, since they must stay when
+ * a message is reworded. A rule can imitate one, which is why later outcomes state the cause. */
 #include <internal/cause.h>
 #include <internal/proposal_state.h>
-#include <internal/why.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -63,22 +62,9 @@ static const struct older_form older_forms[] = {
     {MK_EREFUSED, "enrol: this organism's members are fixed by its content", MK_CAUSE_UNSUPPORTED},
     {MK_EREFUSED, "role: this organism enrols nobody in that role", MK_CAUSE_UNSUPPORTED},
     {MK_EREFUSED, "refreshed_ms: the stored card is as new", MK_CAUSE_STALE},
-    {0, "busy: commands come faster than the rules run; *", MK_CAUSE_BUSY},
-    {0, "no majority*", MK_CAUSE_NO_MAJORITY},
-    {0, "* went back to older data, as after a restore from a backup, *", MK_CAUSE_ROLLBACK},
-    {0, "deployment * is not run here*", MK_CAUSE_NOT_RUN},
-    {0, "that deployment is not run here", MK_CAUSE_NOT_RUN},
-    {0, "this member knows only epoch #", MK_CAUSE_EARLIER_EPOCH},
-    {0, "* has no link to the leader*", MK_CAUSE_MEMBER_UNLINKED},
-    {0, "roster: a member is being replaced*", MK_CAUSE_CHANGE_UNDER_WAY},
-    {0, "roster: it is the present one*", MK_CAUSE_SAME_ROSTER},
     {MK_ERETIRED, OLDER_CARRIED "*", MK_CAUSE_RETIRED},
     {MK_ERETIRED, "retired, replacement *; *", MK_CAUSE_RETIRED},
     {MK_ERETIRED, "retired, replacement *", MK_CAUSE_REPLACED},
-    {MK_ENOTSUP, "* gives another result than this member has signed*", MK_CAUSE_CHANGED_RESULT},
-    {MK_ENOTSUP, "* gives another result here than on most members*", MK_CAUSE_OTHER_RESULT},
-    {MK_ENOTSUP, "the group works by revision # of *; this build knows revisions up to #*",
-     MK_CAUSE_LATER_REVISION},
 };
 
 /* Each of these counts only for its source, and before the forms above. */
@@ -186,11 +172,6 @@ const char *mk_code_lacked_in(const char *why)
     return at != NULL && strstr(why, "the rule ") == NULL ? at + strlen(phrase) : NULL;
 }
 
-bool mk_older_status_has_member(struct mk_str status)
-{
-    return older_fits("*\"components\":[{*", status);
-}
-
 enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text)
 {
     struct mk_fault f;
@@ -199,75 +180,12 @@ enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text)
     return mk_fault_cause(&f);
 }
 
-enum mk_older_log_event mk_older_log_event(struct mk_str *ret_reason, struct mk_str line)
+/* --- what is no error, but was stored only as a text too -------------------------------------- */
+
+enum mk_proposal_state mk_proposal_state_from_older(struct mk_str note)
 {
-    (void)mk_str_cut(&line, ' '); /* the time */
-    if (older_fits("node * listens on *", line))
-        return MK_OLDER_LOG_LISTENING;
-    (void)mk_str_cut(&line, ':'); /* the component */
-    if (!older_fits(" failed, term #, applied #: failed: *", line))
-        return MK_OLDER_LOG_OTHER;
-    (void)mk_str_cut(&line, ':');
-    (void)mk_str_cut(&line, ':');
-    *ret_reason = mk_str_trim(line);
-    return MK_OLDER_LOG_FAILED;
-}
-
-/* --- what is no error, but was stated only as a text too -------------------------------------- */
-
-enum mk_why mk_why_from_older(struct mk_str text)
-{
-    static const struct {
-        const char *pattern;
-        enum mk_why why;
-    } forms[] = {
-        {"failed: *this build knows revisions up to *", MK_WHY_UNKNOWN_REVISION},
-        {"failed: *the rule *", MK_WHY_OTHER}, /* the rest may be an author's words */
-        {"failed: *needs the WebAssembly module *", MK_WHY_LACKS_CODE},
-        {"failed: *no space left*", MK_WHY_DISK_FULL},
-        {"no majority*", MK_WHY_NO_MAJORITY},
-        {"# members are linked and the quorum is #*", MK_WHY_BELOW_QUORUM},
-        {"this member is not on the roster *", MK_WHY_NOT_ON_ROSTER},
-        {"restored from a backup: it listens*", MK_WHY_RESTORED},
-        {"node * runs an older release, and waits for *", MK_WHY_OLDER_READER},
-        {"*clause #*", MK_WHY_REFUSED},
-    };
-
-    text.n = mk_min(text.n, MK_FAULT_MAX);
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        if (older_fits(forms[i].pattern, text))
-            return forms[i].why;
-    }
-    return text.n > 0 ? MK_WHY_OTHER : MK_WHY_NONE;
-}
-
-enum mk_proposal_state mk_proposal_state_from_older(bool has_ended, struct mk_str note)
-{
-    static const struct {
-        const char *pattern;
-        enum mk_proposal_state state;
-    } forms[] = {
-        {"not done: its proposer has cancelled it", MK_PROPOSAL_CANCELLED},
-        {"not done: *", MK_PROPOSAL_NOT_DONE},
-        {"the change is made, but writes are blocked in *", MK_PROPOSAL_STALLED},
-        {"the change is made, but *", MK_PROPOSAL_UNCERTIFIED},
-        {"the module has not arrived: *", MK_PROPOSAL_LACKS_MODULE},
-        {"this node is ready*", MK_PROPOSAL_READY},
-        {"this node has approved it*", MK_PROPOSAL_READY},
-        {"a quorum has agreed; waits for the operator*", MK_PROPOSAL_DECIDED},
-        {"a quorum has agreed, but this node needs its owner's consent", MK_PROPOSAL_NEEDS_OWNER},
-        {"the rotation has begun without this node*", MK_PROPOSAL_ABSENT},
-        {"retiring *", MK_PROPOSAL_RETIRING},
-        {"the rotation is complete*runs here only if the owner agrees to run it",
-         MK_PROPOSAL_LACKS_ADDITION},
-        {"the rotation is complete*", MK_PROPOSAL_COMPLETE},
-    };
-
     note.n = mk_min(note.n, MK_FAULT_MAX);
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        if (mk_proposal_has_ended(forms[i].state) == has_ended &&
-            older_fits(forms[i].pattern, note))
-            return forms[i].state;
-    }
-    return has_ended ? MK_PROPOSAL_DONE : MK_PROPOSAL_OPEN;
+    if (older_fits("not done: its proposer has cancelled it", note))
+        return MK_PROPOSAL_CANCELLED;
+    return older_fits("not done: *", note) ? MK_PROPOSAL_NOT_DONE : MK_PROPOSAL_DONE;
 }
