@@ -1,7 +1,7 @@
 /* protocol.h - which protocols this build speaks, and how builds of different age live together.
  *
- *   links      each side names its oldest and newest protocol in the HELLO. A build speaks its own
- *              and that of the last release. Ranges that do not meet are refused, with the step.
+ *   links      each side names its newest protocol in the HELLO. A build speaks its own and that of
+ *              the last release. It refuses an older peer, and tells it to upgrade.
  *   groups     a group works at one protocol, its level, which its log says (MK_LOGGED Level): 1
  *              from the founding on. The leader raises it, an entry a step, once every peer of the
  *              roster has named a newest protocol that is high enough; it never goes back. What

@@ -18,6 +18,8 @@
 
 static const uint8_t link_no_listener[MK_FRAME_INSTANCE / 2];
 
+/* It names the first protocol as its oldest, so that a peer which is too old does not end the link
+ * itself, and reads our reason. Only the newer side knows what the other must do. */
 static void link_put_hello(struct mk_buf *out, const struct mk_net *net)
 {
     uint8_t instance[MK_FRAME_INSTANCE];
@@ -25,7 +27,8 @@ static void link_put_hello(struct mk_buf *out, const struct mk_net *net)
     memcpy(instance, net->instance, sizeof instance);
     if (mk_list_empty(net->shared != NULL ? &net->shared->listeners : &net->listeners))
         memcpy(instance, link_no_listener, sizeof link_no_listener);
-    mk_frame_put_hello(out, net->protocols, &net->network, instance);
+    mk_frame_put_hello(out, (struct mk_protocols){MK_PROTOCOL_FIRST, net->protocols.newest},
+                       &net->network, instance);
 }
 
 static void link_say_hello(struct mk_link *l)
@@ -102,18 +105,18 @@ void mk_link_greet(struct mk_link *l)
         link_say_hello(l);
 }
 
-/* In the same words on both sides, whichever notices first. */
 static void link_refuse_protocols(struct mk_link *l)
 {
     const struct mk_protocols own = l->net->protocols;
     const bool is_behind = own.newest < l->protocols.newest;
     const struct mk_peer *us = &l->net->key->peer;
 
-    mk_link_fail(l, MK_CLOSE_OTHER_VERSION, /* tell= */ true,
-                 "node %.16s speaks protocols up to %u, and node %.16s needs %u: upgrade the "
-                 "first; its data opens as it is",
-                 MK_HEX(is_behind ? us : &l->peer), mk_min(own.newest, l->protocols.newest),
-                 MK_HEX(is_behind ? &l->peer : us), mk_max(own.oldest, l->protocols.oldest));
+    mk_link_fail(
+        l, MK_CLOSE_OTHER_VERSION, /* tell= */ true,
+        "node %.16s speaks protocols up to %u, and node %.16s needs %u: upgrade the "
+        "first; its data opens as it is",
+        MK_HEX(is_behind ? us : &l->peer), (unsigned)mk_min(own.newest, l->protocols.newest),
+        MK_HEX(is_behind ? &l->peer : us), (unsigned)mk_max(own.oldest, l->protocols.oldest));
 }
 
 void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)

@@ -40,7 +40,7 @@ struct mk_fault mk_close_explain(unsigned code, const char *detail)
         mk_fault(&f, 0, "%s", text);
     else
         mk_fault(&f, 0, "%s: %s", text, detail);
-    if (code == MK_CLOSE_NO_PROTOCOL)
+    if (code == MK_CLOSE_NO_PROTOCOL || code == MK_CLOSE_OTHER_VERSION)
         mk_fault_set_cause(&f, MK_CAUSE_UNSUPPORTED);
     return f;
 }

@@ -71,7 +71,7 @@ struct mk_conv;
     X(REFUSED, 12, "refused by a clause")                                  \
     X(OTHER_DEPLOYMENT, 13, "the peer runs another deployment")            \
     X(OTHER_NETWORK, 14, "the peer is on another network")                 \
-    X(OTHER_VERSION, 15, "the peer speaks another schema version")         \
+    X(OTHER_VERSION, 15, "the peer runs another version")                  \
     X(EXPIRED, 16, "the admission ended")                                  \
     X(SLOW, 17, "the reader was too slow")                                 \
     X(RETIRED, 18, "retired")                                              \
@@ -91,7 +91,7 @@ enum mk_close {
 const char *mk_close_name(unsigned code); /* "NO_CREDIT"; "UNKNOWN" for others */
 const char *mk_close_text(unsigned code);
 /** The code's text, followed by the detail (may be NULL) if that adds anything. A
- * missing protocol has the cause MK_CAUSE_UNSUPPORTED. */
+ * missing protocol or another version has the cause MK_CAUSE_UNSUPPORTED. */
 struct mk_fault mk_close_explain(unsigned code, const char *detail);
 
 #define MK_REASON_MAX 256u /* bytes of the text that travels beside a code */

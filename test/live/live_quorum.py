@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """Owners raise the quorum of a running committee. Speaks TAP.
 
-  live_quorum.py PROGRAM PREVIOUS
-
-PREVIOUS speaks the protocols of release 0.5.0.
+  live_quorum.py PROGRAM
 """
 import os
 import shutil
@@ -15,7 +13,6 @@ from hosts_bed import FILE, ask, must, play_on_hosts, put
 from program import run
 from tap import PATIENCE, until
 
-PREVIOUS = os.path.abspath(sys.argv[2])
 RAISE = 'committee', FILE, '--trust', '--quorum', 'two-thirds'
 MAJORITY = 'quorum = "majority"'
 FIVE = ['north', 'south', 'east', 'west', 'fifth']
@@ -54,8 +51,7 @@ def found_without_quorum(h, folder):
 
 def fifth(h):
     """with quorum = "majority" a fifth host lets one fork, and every command on the way says so; `doctor` fails without that key"""
-    h.program['west'] = PREVIOUS
-    h.found(FIVE[:4], '--quorum', 'majority', '--admit', 'all')  # that release keeps no list of writers
+    h.found(FIVE[:4], '--quorum', 'majority', '--admit', 'all')
     said = h.join('fifth')
     assert '1 of the 5 members can fork' in said, said
     for host in FIVE[:3]:
@@ -74,21 +70,6 @@ def fifth(h):
     must('get', FILE, 'k', '--proof', 'before.proof')
     h.start('east', 'fifth')
     must('committee', FILE, '--wait')
-
-
-def older(h):
-    """a member of the previous release prevents the raise, and is named"""
-    for words in ('host', 'quorum', 'north', 'two-thirds'), (*RAISE, *keys(*FIVE)):
-        done = run(*words)
-        assert done.status == 1 and 'runs release 0.5.0 or earlier' in done.err, done
-    h.kill('west')
-    done = run(*RAISE, *keys(*FIVE))
-    assert done.status == 1 and 'needs every member' in done.err, done
-    del h.program['west']
-    h.start('west')
-    until(lambda: all(h.own(host)['ordering'] == 'simplex' for host in FIVE), 'the switch to Simplex')
-    must('committee', FILE, '--wait')
-    assert h.own('north')['protocol'] == 6
 
 
 def too_few(h):
@@ -177,4 +158,4 @@ def rotated(h):
     assert [c['trust']['rule'] for c in running] == ['two-thirds'], running
 
 
-sys.exit(1 if play_on_hosts([fifth, older, too_few, raised, enforced, late, unasked, unasked_with_keys, rotated]) else 0)
+sys.exit(1 if play_on_hosts([fifth, too_few, raised, enforced, late, unasked, unasked_with_keys, rotated]) else 0)

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Builds of different age: a committee rolled from one to the next under load, and those that
-cannot be of it.
+"""A committee under load, and builds that cannot be of it. test/released has the rolling upgrade.
 
   live_versions.py PROGRAM BEFORE FAR
 
-BEFORE is a program of the build before PROGRAM's, FAR one that shares no protocol with it. `up` is
+BEFORE speaks the protocols of the release before the last, and FAR those of a much later one. `up` is
 started from a file of its own, which is replaced: a member that is started again is of what lies
 there then. Speaks TAP. Signals only the members of its own `coalition up` (live_bed.py, Up).
 """
@@ -12,18 +11,19 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 sys.dont_write_bytecode = True
 from live_bed import MEMBERS, PROGRAM, Up, agree, answered, ask, on_term, run, unharmed
 from program import use_program
 from tap import note, play, until
-from versions_bed import levels, nodes, protocols, put, restart, said
+from versions_bed import nodes, put, restart, said
 
 BEFORE, FAR = (os.path.abspath(p) for p in sys.argv[2:4])
+STEP = 'upgrade the first; its data opens as it is'
 
 
 class Requests:
@@ -98,32 +98,6 @@ def log_of(up, member):
         return f.read()
 
 
-def old(up, load):
-    """the build before: the committee works at protocol 1, and what came later is refused"""
-    until(lambda: levels(up) == [1] * MEMBERS, 'all to answer')
-    until(lambda: protocols(up) == [(1, 1)] * MEMBERS, 'all to answer')
-    status, _, err = check(up)
-    assert status == 1 and 'the group works at protocol 1, checks came with 2' in err, (status, err)
-
-
-def rolled(up, load):
-    """one member after the other becomes new under load: no update fails that is retried once"""
-    put(up, PROGRAM)
-    load.more(5)
-    began = time.monotonic()
-    for number, member in enumerate(sorted(up.members), 1):
-        restart(up, member)
-        until(lambda: is_whole(up), 'all to be linked and to vote')
-        assert number == MEMBERS or set(levels(up)) <= {1, None}, (number, levels(up))
-        load.more(5)
-    until(lambda: levels(up) == [6] * MEMBERS, 'the committee to go on at protocol 6')
-    load.more(5)
-    note(f'{load.count} updates, {load.retried} were retried, {len(load.failed)} failed; rolled in '
-         f'{time.monotonic() - began:.1f} s')
-    assert not load.failed, load.failed[0]
-    until(lambda: protocols(up) == [(1, 6)] * MEMBERS, 'all to answer')
-
-
 def checked(up, load):
     """all members have one state at one entry, while updates go on; strangers may not ask"""
     status, out, err = check(up, '--json')
@@ -141,38 +115,47 @@ def checked(up, load):
     assert status == 1 and 'only the operator or a member' in err, (status, err)
 
 
-def refused(up, load, program, words):
-    """A member of another build: both sides say both versions, in status and log; others go on."""
-    victim = sorted(up.members)[0]
-    others = sorted(up.members)[1:]
+def refused(up, load, program, behind):
+    """The first member runs that program. behind(its key, another's) gives the key of the one to upgrade."""
+    victim, *others = sorted(up.members)
     put(up, program)
     restart(up, victim)
-    until(lambda: all(words in details(up, victim, o) for o in others),
-          f'the others to say "{words}"')
-    note(details(up, victim, others[0]))
-    until(lambda: all(words in log_of(up, o) for o in others), f'the others to log "{words}"')
-    until(lambda: words in log_of(up, victim), f'{victim} to log "{words}"')
+    for other in others:
+        words = f'node {behind(up.members[victim]["peer"], up.members[other]["peer"])[:16]} speaks protocols up to'
+        until(lambda other=other, words=words: words in log_of(up, other), f'{other} to log "{words}"')
     load.more(5)
+    return victim, others
+
+
+def restore(up, victim):
     put(up, PROGRAM)
     restart(up, victim)
     until(lambda: is_whole(up), 'all to be linked and to vote')
 
 
-def back(up, load):
-    """a member of the build before is refused by name once the committee has gone on"""
-    refused(up, load, BEFORE, 'the group works at protocol 6; node')
+def outdated(up, load):
+    """a host or client before the last release is told to upgrade, and `status` and `doctor` name the host"""
+    victim, others = refused(up, load, BEFORE, lambda own, _: own)
+    until(lambda: all(STEP in details(up, victim, other) for other in others), 'the others to report it')
+    assert STEP in node_of(up, victim)['error']
+    found = [f for f in json.loads(run('doctor', up.file, '--json')[1])['findings'] if STEP in json.dumps(f)]
+    assert ('versions', 'problem') in {(f['check'], f['verdict']) for f in found}, found
+    client = subprocess.run([BEFORE, 'status', up.file, '--timeout', '3'], capture_output=True, text=True, timeout=60, check=False)
+    assert client.stdout.count(STEP) >= len(others), client
+    restore(up, victim)
 
 
 def foreign(up, load):
-    """a build without a common protocol is refused at the link, by name"""
-    refused(up, load, FAR, 'speaks protocols')
+    """a much later build tells the others to upgrade"""
+    victim, _ = refused(up, load, FAR, lambda _, other: other)
+    restore(up, victim)
 
 
 def main():
     signal.signal(signal.SIGTERM, on_term)
-    cases = [old, rolled, checked, back, foreign]
+    cases = [checked, outdated, foreign]
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-        installed = shutil.copy2(BEFORE, os.path.join(folder, 'coalition'))
+        installed = shutil.copy2(PROGRAM, os.path.join(folder, 'coalition'))
         use_program(installed)
         up = Up(folder)
         up.program = installed
@@ -180,7 +163,7 @@ def main():
         try:
             up.wait(lambda: up.ready, '`up` to be ready')
             agree(up)
-            use_program(PROGRAM)  # the commands are of the new build throughout
+            use_program(PROGRAM)
             load = Requests(up, [c['stable_id'] for c in ask('atlas', 'list', up.file)['cards']][:2])
             failed = play(cases, up, load)
             load.stop()

@@ -49,7 +49,7 @@ live_tests = {
   'metrics': [],
   'newcomer': [],
   'owners': [],
-  'quorum': [ages[2]],
+  'quorum': [],
   'removal': [],
   'replicas': [],
   'retire': [],

@@ -128,7 +128,7 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
 {
     struct cluster_boot *b = arg;
     struct process *p = mk_alloc(sizeof *p);
-    const uint16_t old = (uint16_t)mk_max(b->c->o.old_protocol, 1);
+    const uint16_t old = b->c->o.old_protocol != 0 ? b->c->o.old_protocol : MK_PROTOCOL_OLDEST;
     struct mk_net_options net = {
         .key = &b->c->keys[b->i],
         .network = MK_UNIVERSE,

@@ -45,10 +45,10 @@ struct cluster_options {
     bool tls;           /* real TLS on the simulated streams */
     bool loyal_clients; /* they ask the member that answered last, instead of each in turn */
     uint64_t snapshot_entries;
-    unsigned election_ms; /* 0: the default */
-    uint32_t quiet_ms;    /* 0: the default */
-    unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */
-    uint16_t old_protocol;           /* that those know instead; 0: 1 */
+    unsigned election_ms;            /* 0: the default */
+    uint32_t quiet_ms;               /* 0: the default */
+    unsigned old;                    /* bits: members of the last release (c->old goes on) */
+    uint16_t old_protocol;           /* the newest that those know; 0: MK_PROTOCOL_OLDEST */
     const struct mk_peer *operator_; /* borrowed; NULL: there is none */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;

@@ -1,7 +1,8 @@
-/* Builds of two ages in one committee, and those that cannot be of it: a group works at the
- * protocol that all its members know, goes on by itself when the last one is new, and never goes
- * back; who knows less, or runs another machine, is refused in words that say both. */
+/* Builds that cannot be members of a committee, and sessions that end. A build that knows less than
+ * the committee's level, or runs another machine, is refused in words that name both sides. */
 #include "readers.h"
+
+#include "state/state_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,10 +11,10 @@
 
 #include <cmocka.h>
 
-static struct cluster *ready(uint64_t seed, unsigned old, uint64_t snapshots)
+static struct cluster *ready(uint64_t seed, uint64_t snapshots)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){
-        .seed = seed, .n = 3, .old = old, .clients = 2, .snapshot_entries = snapshots});
+        .seed = seed, .n = 3, .clients = 2, .snapshot_entries = snapshots});
 
     assert_true(cluster_until_ready(c, 10000));
     return c;
@@ -25,18 +26,9 @@ static bool all_at_newest(void *arg)
 
     for (unsigned i = 0; i < c->n; i++)
         if (cluster_group(c, i) == NULL ||
-            mk_group_level(cluster_group(c, i)) != mk_protocols.newest)
+            mk_group_level(cluster_group(c, i)) != MK_PROTOCOL_NEWEST)
             return false;
     return true;
-}
-
-static void upgrade(struct cluster *c, unsigned i)
-{
-    c->old &= ~(1u << i);
-    world_kill(c->w, i);
-    world_restart(c->w, i);
-    assert_true(cluster_until_ready(c, 10000));
-    assert_true(cluster_until_equal(c, 10000));
 }
 
 /* What some member says of the i-th member. */
@@ -49,36 +41,6 @@ static bool is_said(struct cluster *c, unsigned by, const char *what)
             strstr(detail, what) != NULL)
             return true;
     return false;
-}
-
-struct check {
-    struct cluster *c;
-    uint64_t nonce;
-};
-
-static bool all_checked(void *arg)
-{
-    struct check *k = arg;
-    struct mk_group_check x;
-
-    for (unsigned i = 0; i < k->c->n; i++)
-        if (!mk_group_checked(cluster_group(k->c, i), &x) || x.nonce != k->nonce)
-            return false;
-    return true;
-}
-
-static void assert_equal_hashes(struct cluster *c, uint64_t nonce)
-{
-    struct check k = {c, nonce};
-    struct mk_group_check first, x;
-
-    assert_true(world_run_until(c->w, all_checked, &k, 5000));
-    mk_group_checked(cluster_group(c, 0), &first);
-    for (unsigned i = 1; i < c->n; i++) {
-        mk_group_checked(cluster_group(c, i), &x);
-        assert_int_equal(x.index, first.index);
-        assert_memory_equal(&x.hash, &first.hash, sizeof x.hash);
-    }
 }
 
 static bool idle(void *arg)
@@ -95,60 +57,11 @@ static void end(struct cluster *c)
     cluster_free(c);
 }
 
-/* One after the other becomes new, under load; the last one lets the group go on. */
-static void test_an_upgrade_member_by_member(void **state)
-{
-    struct cluster *c = ready(601, 7, 40);
-    struct mk_fault f = {{0}};
-
-    (void)state;
-    cluster_workload(c, 2, 5);
-    for (unsigned i = 0; i < 3; i++) {
-        world_run(c->w, 1000);
-        for (unsigned k = 0; k < 3; k++) {
-            assert_int_equal(mk_group_level(cluster_group(c, k)), 1);
-            assert_int_equal(mk_group_check(cluster_group(c, k), 5, &f), MK_ENOTSUP);
-            assert_non_null(strstr(f.text, "works at protocol 1"));
-        }
-        upgrade(c, i);
-    }
-    assert_true(world_run_until(c->w, all_at_newest, c, 5000));
-    world_run(c->w, 1000);
-    assert_int_equal(mk_group_check(cluster_group(c, 1), 77, &f), 0);
-    assert_equal_hashes(c, 77);
-    end(c);
-}
-
-static bool is_missed(void *arg)
-{
-    struct cluster *c = arg;
-    struct mk_fault f = {{0}};
-
-    return mk_group_check(cluster_group(c, 0), 1, &f) == MK_ENOTSUP &&
-           strstr(f.text, "is away") != NULL;
-}
-
-/* All new from the beginning: at once. A member that is away holds the group where it is. */
-static void test_who_is_away_is_waited_for(void **state)
-{
-    struct cluster *c = ready(602, 4, 0);
-
-    (void)state;
-    world_crash(c->w, 2);
-    assert_int_equal(cluster_set(c, "a", "1", 5000), 0);
-    assert_true(world_run_until(c->w, is_missed, c, 90000));
-    assert_int_equal(mk_group_level(cluster_group(c, 0)), 1);
-    c->old = 0;
-    world_restart(c->w, 2);
-    assert_true(world_run_until(c->w, all_at_newest, c, 10000));
-    end(c);
-}
-
 /* Back to the build before: it stops and says why; so do the others, of it. The same with what it
  * needs in a snapshot instead of its log. */
 static void go_back(uint64_t seed, uint64_t snapshots)
 {
-    struct cluster *c = ready(seed, 0, snapshots);
+    struct cluster *c = ready(seed, snapshots);
     struct mk_group_status s = {0};
     const char *says;
     unsigned who = 0;
@@ -168,8 +81,8 @@ static void go_back(uint64_t seed, uint64_t snapshots)
         cluster_status(c, who, &s);
     says = cluster_group(c, who) != NULL ? s.why : cluster_process(c, who)->failed;
     print_message("# it says: %s\n", says);
-    assert_non_null(strstr(says, "the group works at protocol 6;"));
-    assert_non_null(strstr(says, "knows protocols up to 1"));
+    assert_non_null(strstr(says, "the group works at protocol 9;"));
+    assert_non_null(strstr(says, "knows protocols up to 8"));
     assert_int_equal(cluster_set(c, "b", "2", 5000), 0); /* the others go on */
     c->old = 0;
     world_crash(c->w, who);
@@ -203,8 +116,8 @@ static bool both_say(void *arg)
 /* An old member whose disk is lost is refused at the hello, in the same words on both sides. */
 static void test_a_stranger_to_the_level_is_refused_by_name(void **state)
 {
-    struct cluster *c = ready(605, 0, 0);
-    struct word w = {c, 2, "the group works at protocol 6; node"};
+    struct cluster *c = ready(605, 0);
+    struct word w = {c, 2, "the group works at protocol 9; node"};
 
     (void)state;
     assert_true(world_run_until(c->w, all_at_newest, c, 5000));
@@ -223,7 +136,7 @@ static void test_a_stranger_to_the_level_is_refused_by_name(void **state)
 /* Another machine than the others': both versions, on both sides. */
 static void test_another_machine_is_refused_by_name(void **state)
 {
-    struct cluster *c = ready(606, 0, 0);
+    struct cluster *c = ready(606, 0);
     struct word ours = {c, 2, "machine toy version"}, theirs = {c, 2, "toy version 2 ("};
 
     (void)state;
@@ -270,7 +183,7 @@ static void assert_refused_by_its_log(struct cluster *c, unsigned i)
  * the log and from a checkpoint alike. */
 static void come_back_with_another_machine(uint64_t seed, uint64_t snapshots)
 {
-    struct cluster *c = ready(seed, 0, snapshots);
+    struct cluster *c = ready(seed, snapshots);
 
     for (unsigned i = 0; i < 30; i++)
         assert_int_equal(cluster_set(c, "a", i % 2 != 0 ? "1" : "2", 5000), 0);
@@ -294,7 +207,7 @@ static void test_a_log_is_refused_to_another_machine(void **state)
 /* An earlier build noted no machine: its logs are taken for this build's, once. */
 static void test_a_log_without_a_machine_is_taken_over_once(void **state)
 {
-    struct cluster *c = ready(610, 0, 0);
+    struct cluster *c = ready(610, 0);
 
     (void)state;
     assert_int_equal(cluster_set(c, "a", "1", 5000), 0);
@@ -330,7 +243,7 @@ static void test_an_old_newcomer_is_no_peer(void **state)
     (void)state;
     assert_true(cluster_until_ready(c, 10000));
     world_run(c->w, 3000);
-    assert_int_equal(mk_group_level(cluster_group(c, 0)), mk_protocols.newest);
+    assert_int_equal(mk_group_level(cluster_group(c, 0)), MK_PROTOCOL_NEWEST);
     assert_int_equal(cluster_propose(c, 0xe), MK_EREFUSED);
     c->old = 0;
     world_crash(c->w, 3);
@@ -341,43 +254,39 @@ static void test_an_old_newcomer_is_no_peer(void **state)
     cluster_free(c);
 }
 
-/* An old committee that has rested for over an hour. It drops all sessions, however fresh, when
- * machine time catches up. */
-static struct cluster *rested(uint64_t seed)
+static struct cluster *at_rest(uint64_t seed)
 {
-    struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed, .old = 7});
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed});
 
     assert_true(cluster_until_ready(c, 10000));
     assert_true(cluster_until_equal(c, 10000));
-    world_run(c->w, 67 * 60000);
     return c;
 }
 
-static void catch_up(struct cluster *c)
+/* As if machine time had jumped by an hour, which the client does not notice. */
+static void end_sessions(struct cluster *c)
 {
-    const unsigned follower = cluster_follower(c);
-    struct mk_group_status before, after;
+    assert_true(cluster_until_equal(c, 10000));
+    for (unsigned i = 0; i < c->n; i++) {
+        struct mk_state *s = cluster_group(c, i)->st;
 
-    cluster_status(c, (unsigned)cluster_leader(c), &before);
-    upgrade(c, follower);
-    world_run(c->w, 3000);
-    cluster_status(c, (unsigned)cluster_leader(c), &after);
-    assert_true(after.time_ms > before.time_ms + 3600000);
+        mk_sessions_expire(&s->sessions, UINT64_MAX / 2);
+    }
 }
 
-/* The first command is refused, or it is committed. scenario_transactions.c has a transaction. */
+/* The first command is refused, or it is committed. */
 static void test_a_command_whose_session_ended_gets_a_new_one(void **state)
 {
     (void)state;
     for (unsigned refused = 0; refused < 2; refused++) {
-        struct cluster *c = rested(620 + refused);
+        struct cluster *c = at_rest(620 + refused);
         struct reader *r = reader_new(c, READER_NODE);
         struct call x;
 
         assert_int_equal(
             reader_execute(r, &x, refused ? "refuse early" : "add 2", MK_WANT_COMMITTED),
             refused ? MK_EREFUSED : 0);
-        catch_up(c);
+        end_sessions(c);
         assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
         assert_string_equal(x.text, "1");
         reader_free(r);
@@ -388,7 +297,7 @@ static void test_a_command_whose_session_ended_gets_a_new_one(void **state)
 /* Its answer is lost, and the session ends before the client asks again. */
 static void test_a_command_that_was_applied_gets_no_new_session(void **state)
 {
-    struct cluster *c = rested(622);
+    struct cluster *c = at_rest(622);
     struct reader *r = reader_new(c, READER_NODE);
     struct call x;
 
@@ -398,7 +307,7 @@ static void test_a_command_that_was_applied_gets_no_new_session(void **state)
         world_cut(c->w, i, READER_NODE);
     reader_start(r, &x, "add 1", MK_WANT_COMMITTED, 120000);
     world_run(c->w, 200);
-    catch_up(c);
+    end_sessions(c);
     world_heal(c->w);
     assert_int_equal(reader_finish(r, &x), MK_EUNKNOWN);
     assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
@@ -439,7 +348,7 @@ static void test_a_retry_is_unknown_after_its_session_was_evicted(void **state)
 /* The answer is lost, and the client's computer sleeps until the session has ended. */
 static void test_a_first_command_is_not_sent_again_after_a_sleep(void **state)
 {
-    struct cluster *c = rested(624);
+    struct cluster *c = at_rest(624);
     struct reader *r = reader_new(c, READER_NODE);
     struct call x;
 
@@ -450,7 +359,7 @@ static void test_a_first_command_is_not_sent_again_after_a_sleep(void **state)
     reader_start(r, &x, "add 1", MK_WANT_COMMITTED, 120000);
     world_run(c->w, 200);
     world_clock_jump(c->w, READER_NODE, MK_SESSION_LIFE_MS);
-    catch_up(c);
+    end_sessions(c);
     world_heal(c->w);
     assert_int_equal(reader_finish(r, &x), MK_ETIMEDOUT);
     assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
@@ -462,8 +371,6 @@ static void test_a_first_command_is_not_sent_again_after_a_sleep(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_upgrade_member_by_member),
-        cmocka_unit_test(test_who_is_away_is_waited_for),
         cmocka_unit_test(test_no_way_back),
         cmocka_unit_test(test_a_stranger_to_the_level_is_refused_by_name),
         cmocka_unit_test(test_another_machine_is_refused_by_name),

@@ -1,5 +1,4 @@
-/* A program of an earlier build, made of the same objects: it announces protocol 1 alone,
- * and refuses what came later (base/protocol.h). */
+/* A program of the same objects that announces the protocols of the release before the last. */
 #include "base/protocol.h"
 
-const struct mk_protocols mk_protocols = {MK_PROTOCOL_OLDEST, MK_PROTOCOL_OLDEST};
+const struct mk_protocols mk_protocols = {MK_PROTOCOL_FIRST, MK_PROTOCOL_OLDEST - 1};

@@ -19,10 +19,12 @@ void health_put_name(json_t *o)
 json_t *health_node(const struct mk_status_answer *a)
 {
     json_t *o = a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
+    const enum mk_cause cause = mk_fault_cause(&a->fault);
 
     if (o == NULL)
-        o = json_pack("{s:s%, s:s}", "peer", a->address.p, (size_t)mk_min(a->address.n, 64),
-                      "error", a->status != 0 ? a->fault.text : "the answer is not JSON");
+        o = json_pack("{s:s%, s:s, s:s*}", "peer", a->address.p, (size_t)mk_min(a->address.n, 64),
+                      "error", a->status != 0 ? a->fault.text : "the answer is not JSON",
+                      "error_cause", cause != MK_CAUSE_NONE ? mk_cause_name(cause) : NULL);
     json_object_set_new(o, "address", json_text(a->address));
     /* The link has authenticated the address's peer. The node's own claim might be another's id. */
     json_object_set_new(o, "peer", json_stringn(a->address.p, mk_min(a->address.n, MK_ID_HEX - 1)));

@@ -131,6 +131,12 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     const char *place = network_place(node), *why = text_at(node, "error");
     const char *next = network_start_advice(d, node);
 
+    if (mk_cause_named(mk_str_of(text_at(node, "error_cause"))) == MK_CAUSE_UNSUPPORTED) {
+        doctor_note(d, DOCTOR_VERSIONS, DOCTOR_PROBLEM,
+                    "install the present release on the older side, and start it again", "%s: %s",
+                    network_host(d, node), why);
+        return;
+    }
     if (strcmp(place, MK_ADDRESS_RELAYED) == 0) {
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM,
                     "check that the host and its relay run, and that the relay allows the host",

@@ -272,7 +272,6 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_DOUBT    ? "member"
            : kind == WARNING_OUTVOTED ? "answers"
            : kind == WARNING_SPLIT    ? "answers"
-           : kind == WARNING_OLDER    ? "layout"
            : kind == WARNING_TERMS    ? "elections"
                                       : "clock";
 }

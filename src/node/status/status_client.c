@@ -101,8 +101,8 @@ void mk_question_finish(struct mk_question *q, uint32_t timeout_ms)
                                         "linked, but no answer within %u ms", timeout_ms));
     } else if (!q->done) {
         mk_discovery_diagnose(q->network->discovery, &q->peer, &close, detail);
-        status_question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s",
-                                        mk_close_explain(close, detail).text));
+        q->answer->fault = mk_close_explain(close, detail);
+        status_question_end(q, MK_EUNREACHABLE);
     }
     if (q->conv != NULL)
         mk_conv_close(q->conv, MK_CLOSE_NONE, NULL);
