@@ -619,7 +619,7 @@ class Bond(Part):
         options, call = _vouching.options_of(certified, one_member, proof), _calls.find_query(self._calls, query, arguments)
         if call is None:
             return retryable(lambda seconds: self._ask(cast(bytes, query), options, seconds), timeout)
-        name, make = call['name'], _calls.prepare(call, {} if arguments is None else arguments)
+        make = _calls.prepare(call, {} if arguments is None else arguments)
 
         def run(seconds: float) -> QueryResult[Any]:
             results = []

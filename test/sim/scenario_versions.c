@@ -263,9 +263,11 @@ static struct cluster *at_rest(uint64_t seed)
     return c;
 }
 
-/* As if machine time had jumped by an hour, which the client does not notice. */
+/* As if machine time had jumped by an hour, which the client does not notice. A client that is cut
+ * off gives up its conversation first, so that no late answer reaches it. */
 static void end_sessions(struct cluster *c)
 {
+    world_run(c->w, 5000);
     assert_true(cluster_until_equal(c, 10000));
     for (unsigned i = 0; i < c->n; i++) {
         struct mk_state *s = cluster_group(c, i)->st;

@@ -32,8 +32,8 @@ static const struct bug {
     {"unpaced-order", MK_PLANTED_UNPACED_ORDER, FAILURE_late, 253},
     {"early-refusal", MK_PLANTED_EARLY_REFUSAL, FAILURE_error, 803},
     {"cut-under-fetch", MK_PLANTED_CUT_UNDER_FETCH, FAILURE_behind, 22},
-    {"one-vote", MK_PLANTED_ONE_VOTE, FAILURE_untrue, 39},
-    {"easy-fallback", MK_PLANTED_EASY_FALLBACK, FAILURE_fallback, 3},
+    {"one-vote", MK_PLANTED_ONE_VOTE, FAILURE_untrue, 11},
+    {"easy-fallback", MK_PLANTED_EASY_FALLBACK, FAILURE_fallback, 4},
     {"any-version", MK_PLANTED_ANY_VERSION, FAILURE_moment, 23},
 };
 
