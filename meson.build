@@ -151,8 +151,7 @@ install_subdir('include/mosaik', install_dir: get_option('includedir'))
 install_subdir('include/coalition', install_dir: get_option('includedir'))
 import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   description: 'agents that share no authority, coordinating',
-  # Tables of hooks gain fields; programs that fill them by position must still compile cleanly.
-  extra_cflags: ['-Wno-missing-field-initializers', '${header_flags}'],
+  extra_cflags: ['${header_flags}'],
   subdirs: ['.', 'coalition/organisms'] + pkgconfig_subdirs,
   requires: pkgconfig_requires,
   # With PKG_CONFIG_PATH=BUILD/meson-uninstalled, a project builds against this tree.

@@ -40,7 +40,7 @@ class Society:
         return ran.out
 
     def start(self, host: str) -> subprocess.Popen[str]:
-        return self.wan.start(host, self.b.coalition, 'society', 'run', host)
+        return self.wan.start(host, self.b.coalition, 'host', 'start', '--unsupervised', host)
 
     def add_host(self, host: str) -> None:
         self.run(FOUNDER, 'society', 'add-host', FOUNDER, '--name', host, '-o', f'{host}.seat')

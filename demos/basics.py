@@ -106,7 +106,7 @@ class Demo:
         for c in cards:
             self.say(f"card {c['role']:<10} {c['member_id']} version {c['version']} {c['status']}")
         self.expect(len(cards) == len(self.frozen["lattices"]) + len(self.frozen["organisms"]), f"{len(cards)} cards")
-        ticks = [json.loads(x) for x in output("stream", "tail", self.local, "oracle", "EUR/USD", "-n", "3", "--json").splitlines()]
+        ticks = [json.loads(x) for x in output("get", self.local, "-c", "oracle", "--stream", "EUR/USD", "-n", "3", "--json").splitlines()]
         for t in ticks:
             self.say(f"tick {t['pair']} {t['price']} seq {t['seq']}")
         self.expect([t["seq"] for t in ticks] == list(range(ticks[0]["seq"], ticks[0]["seq"] + 3)), "ticks out of order")

@@ -18,7 +18,7 @@ from live_bed import PROGRAM, ROOT, ask, run
 from service_bed import ALL, PYTHON_ENV, Running
 from tap import PATIENCE, play, until
 
-import mosaik
+import coalition
 
 EXAMPLES = pathlib.Path(ROOT, 'examples', 'agents')
 LONG = os.environ.get('TEST_LONG') == '1'
@@ -92,13 +92,13 @@ class Bed:
 
     @contextlib.contextmanager
     def bond(self, role):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             yield agent.bind_file(self.file, role).wait(PATIENCE)
 
     def append(self, stream, *values):
         with self.bond('weather') as bond:
             for value in values:
-                mosaik.append(bond, bond.surface(stream), value, timeout=PATIENCE)
+                coalition.append(bond, bond.surface(stream), value, timeout=PATIENCE)
 
     def post_lot(self, duration):
         return posted_lot(self.up, 'market', duration)
@@ -107,13 +107,9 @@ class Bed:
         return [m for m in self.up.members if m.startswith(name)]
 
     def check_answer(self, answer, *options):
-        """The status and message of the earlier form, with which `check proof` must agree."""
-        file = self.write('answer.json', json.dumps(answer))
-        status, out, err = run('check', 'answer', file, '--file', self.file, *options)
-        new_status, new_out, new_err = run('check', 'proof', file, '--trust', self.file, *options)
-        assert new_status == status, (status, err, new_status, new_out, new_err)
-        assert new_out == out if status == 0 else 'refused' in new_out, (out, new_out)
-        return status, err
+        """The status of `check proof`, and its complaint or its reason for refusing."""
+        status, out, err = run('check', 'proof', self.write('answer.json', json.dumps(answer)), '--trust', self.file, *options)
+        return status, err + out if status else err
 
 
 def stop_gateways(folder):

@@ -54,7 +54,7 @@ class Committee:
     def start(self, host: str, engine: str, *options: str) -> None:
         env = {**os.environ, 'COALITION_WASMTIME': engine, 'COALITION_CODE_CACHE': str(self.cache)}
         with open(self.folder / f'{host}.log', 'a', encoding='utf-8') as log:
-            self.nodes[host] = subprocess.Popen([PROGRAM, 'node', host, *options], cwd=self.folder, env=env,
+            self.nodes[host] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', host, *options], cwd=self.folder, env=env,
                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, host: str) -> None:

@@ -112,7 +112,7 @@ class Hosts:
     def start(self, *hosts: str) -> None:
         for host in hosts:
             with open(f'{host}.log', 'a', encoding='utf-8') as log:
-                self.nodes[host] = subprocess.Popen([self.program.get(host, PROGRAM), 'node', host], stdin=subprocess.DEVNULL, stdout=log,
+                self.nodes[host] = subprocess.Popen([self.program.get(host, PROGRAM), 'host', 'start', '--unsupervised', host], stdin=subprocess.DEVNULL, stdout=log,
                                                     stderr=log, env={**os.environ, 'MISBEHAVIOUR': os.path.abspath(f'{host}.misbehaviour')})
         until(lambda: all(run('host', 'agree', host, '--list').status == 0 for host in hosts), f'{hosts} to answer')
 

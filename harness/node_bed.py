@@ -63,7 +63,7 @@ class Node:
         components = [*(dict(file=f, **component) for f in files), *more]
         write(self.folder, 'node.toml', toml_lines(**self.keys, components=components))
         try:
-            with self.log.open('w') as log, background('node', self.file, *options, stderr=log) as process:
+            with self.log.open('w') as log, background('host', 'start', '--unsupervised', self.file, *options, stderr=log) as process:
                 until(lambda: self.metrics() or process.poll() is not None, 'the node to start')
                 assert process.poll() is None
                 yield

@@ -38,7 +38,7 @@ class Owners:
             config.write_text(f'key = "../{host}.key"\nlisten = "{self.listen[host]}"\ndir = "state"\n'
                               'components = [{ file = "../notes.toml" }]\n')
             with open(self.folder / f'{host}.log', 'a', encoding='utf-8') as log:
-                self.running[host] = subprocess.Popen([PROGRAM, 'node', '--join', *options, config],
+                self.running[host] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', *options, config],
                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, hosts: str) -> None:

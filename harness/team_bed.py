@@ -14,7 +14,7 @@ from tap import PATIENCE, free_port, play, until
 
 
 class Host:
-    """`coalition society run`. Inside a `with` block it runs; after it, it has ended well."""
+    """`coalition host start --unsupervised`. Inside a `with` block it runs; after it, it has ended well."""
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder, self.log = folder, folder.with_suffix('.log')
@@ -23,7 +23,7 @@ class Host:
     def start(self) -> None:
         self.killed = False
         with self.log.open('w') as log:
-            self.process = subprocess.Popen([PROGRAM, 'society', 'run', self.folder], stdin=subprocess.DEVNULL,
+            self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', self.folder], stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
 
     def says(self, text: str) -> None:

@@ -4,7 +4,7 @@ import signal
 import time
 from pathlib import Path
 
-from mosaik import searcher
+from coalition import searcher
 
 
 class Unruly(searcher.Policy):

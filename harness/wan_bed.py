@@ -1,4 +1,4 @@
-"""A committee of `coalition node` processes on the hosts of a Wan. It keeps one map, `notes`.
+"""A committee of nodes on the hosts of a Wan. It keeps one map, `notes`.
 
     committee = Committee(wan, program, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'})
     committee.found()
@@ -49,7 +49,7 @@ class Committee:
         return subprocess.check_output([self.program, 'key', 'new', self.wan.dir / name], text=True).strip()
 
     def start(self, host: str, *options: str, program: str | None = None, env: Mapping[str, str] | None = None) -> None:
-        self.process[host] = self.wan.start(host, program or self.program, 'node', f'{host}/node.toml', *options, env=env)
+        self.process[host] = self.wan.start(host, program or self.program, 'host', 'start', '--unsupervised', f'{host}/node.toml', *options, env=env)
 
     def found(self, program: str | None = None) -> str:
         """Starts all members for the first time, and returns the leader."""

@@ -16,8 +16,6 @@ from tap import Missing
 USE = """import ssl, coalition, coalition.aio
 with coalition.Agent():
     print(open('/proc/self/maps').read())
-import mosaik.codec
-assert mosaik.Agent is coalition.Agent and mosaik.codec is coalition.codec
 """
 
 

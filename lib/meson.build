@@ -8,7 +8,7 @@ organisms_long = {}     # the same, run by `make nightly` alone
 organisms_interop = {} # live tests against the programs of tools/outside: `make interop`
 organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
 organisms_vectors = []  # files with sections for the judge of vectors
-foreach folder : ['kit', 'web', 'tlog', 'evm', 'threshold', 'credentials', 'membership', 'voice', 'span', 'society',
+foreach folder : ['kit', 'web', 'tlog', 'evm', 'threshold', 'credentials', 'membership', 'voice', 'span',
                   'sources', 'chains', 'lattice', 'image', 'guest', 'backlog', 'organism', 'wasm', 'supervisor']
   subdir(folder)
 endforeach

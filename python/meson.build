@@ -4,10 +4,8 @@ import sysconfig
 scheme = "deb_system" if "deb_system" in sysconfig.get_scheme_names() else "posix_prefix"
 print(sysconfig.get_path("purelib", scheme, {"base": "."}))
 ''', check: true).stdout().strip()
-foreach package : ['coalition', 'mosaik']
-  install_subdir(package, install_dir: python_folder,
-                 exclude_directories: ['__pycache__', 'organism/__pycache__'])
-endforeach
+install_subdir('coalition', install_dir: python_folder,
+               exclude_directories: ['__pycache__', 'organism/__pycache__', 'past/__pycache__'])
 # Below /usr/local or ~/.local, Debian's Python searches another folder than meson's. A .pth file there leads it on.
 searched = run_command(python, '-c', '''
 import os, site, sys

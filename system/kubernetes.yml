@@ -52,7 +52,7 @@ spec:
             - |
               coalition host configure /etc/coalition/coalition.toml --key /run/coalition/node.key \
                 --http 0.0.0.0:9464 --force --json ${FOUND:+--found}
-              exec coalition node --log json node.toml
+              exec coalition host start --unsupervised --log json node.toml
           env:
             - name: POD
               valueFrom:

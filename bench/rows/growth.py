@@ -37,7 +37,7 @@ class OldSociety(Servers):
         with socket.create_server(('127.0.0.1', 0)) as free:
             port = free.getsockname()[1]
         self.run('society', 'new', 'team', '--at', f'127.0.0.1:{port}')
-        self.spawn([self.bench.coalition, 'society', 'run', str(self.dir / 'team')])
+        self.spawn([self.bench.coalition, 'host', 'start', '--unsupervised', str(self.dir / 'team')])
         self.host, self.names = self.processes[-1], (f'agent{i}' for i in itertools.count())
         wait_for('the host', lambda: 'ready' in (self.dir / 'log').read_text() or None)
         self.importer = self.join()

@@ -36,7 +36,7 @@ class Members(Servers):
         for i, address in enumerate(addresses):
             (self.dir / f'{i}.toml').write_text(f'key = "{i}.key"\ndir = "data{i}"\nlisten = "{address}"\n'
                                                 'components = [{file = "oracle.toml", source = "-"}]\n')
-            self.processes.append(subprocess.Popen([program, 'node', f'{i}.toml', '--found'], cwd=self.dir,
+            self.processes.append(subprocess.Popen([program, 'host', 'start', '--unsupervised', f'{i}.toml', '--found'], cwd=self.dir,
                                                    stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                                    stderr=subprocess.DEVNULL))
 

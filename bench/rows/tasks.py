@@ -56,7 +56,7 @@ class Society(Servers):
         with socket.create_server(('127.0.0.1', 0)) as free:
             port = free.getsockname()[1]
         self.run('society', 'new', 'team', '--at', f'127.0.0.1:{port}')
-        self.spawn([self.bench.coalition, 'society', 'run', str(self.dir / 'team')])
+        self.spawn([self.bench.coalition, 'host', 'start', '--unsupervised', str(self.dir / 'team')])
         wait_for('the host', lambda: 'ready' in (self.dir / 'log').read_text() or None)
         self.run('agent', 'join', 'team', '--name', 'ann')
         (self.dir / 'ann/mandate.toml').write_text('[may]\nimport = "9/h"\npost_task = "9999/h"\ntake_task = "9/h"\n')

@@ -5,7 +5,7 @@
 
 #include "host/io.h"
 
-#define HOST_JOIN_FILE "join.proposal" /* of `host join`; it also stands for `node --join` */
+#define HOST_JOIN_FILE "join.proposal" /* of `host join`; it also sets running's `join` */
 
 struct node_code;
 struct node_proposals;

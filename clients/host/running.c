@@ -70,7 +70,8 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
     running_warn_of_mismatches(r, o);
     successors_watch(&r->successors, o);
     o->found |= r->found && !o->join;
-    o->join |= r->join;
+    o->join |= r->join && o->roster != NULL &&
+               !mk_roster_has(o->roster, mk_network_peer(mk_node_network(r->node)));
     rv = r->adding != NULL ? r->adding(r->arg, o, fault) : 0;
     if (rv == 0)
         rv = mk_node_add(r->node, o, fault);

@@ -8,12 +8,9 @@
 #include <internal/os.h>
 
 #include <limits.h>
-#include <unistd.h>
 
-static const struct supervisor_kind background_kind = {.command = "society",
-                                                       .description = "Host of a coalition society",
-                                                       .run = {"society", "run"},
-                                                       .ready_text = "\nready: "};
+static const struct supervisor_kind background_kind = {
+    .name = "society", .description = "Host of a coalition society", .ready_text = "\nready: "};
 
 struct starting {
     struct coa_tool *t;
@@ -82,6 +79,12 @@ bool society_starts_by_itself(const char *dir)
 
     mk_arena_done(&a);
     return starts;
+}
+
+const char *society_unit_path(struct mk_arena *a, const char *dir)
+{
+    return supervisor_unit_path(
+        &(struct supervised){&background_kind, supervisor_resolve(a, dir), .arena = a});
 }
 
 static int background_undo(const struct starting *s)
@@ -189,9 +192,7 @@ static void background_print(const struct starting *s, bool ready)
                                     "machine uses the society, or when you repeat this command.");
     if (o.unit != NULL)
         coa_tool_print(t, "  unit  %s", o.unit);
-    /* Released scripts may read the piped form. */
-    coa_tool_print(t, "  log   %s\n  stop  coalition %s stop %s", log,
-                   isatty(STDOUT_FILENO) ? "host" : "society", s->host.shown);
+    coa_tool_print(t, "  log   %s\n  stop  coalition host stop %s", log, s->host.shown);
 }
 
 static int background_report(const struct starting *s, bool is_new)

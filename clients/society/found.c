@@ -1,4 +1,4 @@
-/* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
+/* found.c - `society new`: a host's folder, which holds ordinary files. */
 #include "credentials/credentials.h"
 #include "gateway/directory/mandate.h"
 #include "fork.h"
@@ -14,9 +14,7 @@
 
 #include <coalition/bind.h>
 
-#include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #define LIFE_MIN_MS (3 * COA_SECOND_MS)
 
@@ -378,19 +376,16 @@ bool society_is_running(struct coa_tool *t, const char *dir)
     return supervisor_data_in_use(mk_files_join(&t->arena, dir, MK_STR("state")));
 }
 
-int society_run(struct coa_tool *t)
+int society_check_start(struct coa_tool *t)
 {
-    const char *dir = coa_tool_word(t, "DIR", 0), *program = society_program(t);
-    const char *file = mk_arena_printf(&t->arena, "%s%s/node.toml", dir[0] == '-' ? "./" : "", dir);
-    const char *argv[] = {program, "node", file, society_is_founder(t, dir) ? NULL : "--join",
-                          NULL};
+    const char *dir = coa_tool_word(t, "DIR", 0);
     struct membership m = {0};
     const int status = society_open(t, &m, dir);
 
     membership_done(&m);
     if (status != 0)
         return status;
-    if (!door_path_exists(file))
+    if (!door_path_exists(mk_files_join(&t->arena, dir, MK_STR("node.toml"))))
         return coa_tool_error(t, MK_EINVALID,
                               "%s has no node.toml, so it is not a host's directory; an agent "
                               "needs only its MCP client, or `coalition agent do`",
@@ -403,6 +398,5 @@ int society_run(struct coa_tool *t)
             dir);
     /* Invitations and the owner's agents are usually beside the society's directory. */
     mk_gitignore_existing(mk_files_join(&t->arena, dir, MK_STR("..")));
-    execvp(program, (char *const *)argv);
-    return coa_tool_error(t, MK_EIO, "cannot run %s: %s", program, strerror(errno));
+    return 0;
 }

@@ -29,12 +29,13 @@
 /* --- commands --------------------------------------------------------------------------------- */
 
 int society_new(struct coa_tool *t);
-int society_run(struct coa_tool *t);
+int society_check_start(struct coa_tool *t);
 int society_invite(struct coa_tool *t);
 int society_add_host(struct coa_tool *t);
 int society_host(struct coa_tool *t);
 int society_members(struct coa_tool *t);
 int society_remove(struct coa_tool *t);
+int society_remove_host(struct coa_tool *t);
 int society_join(struct coa_tool *t);
 int society_leave(struct coa_tool *t);
 
@@ -113,8 +114,9 @@ int society_confirm_removal(struct coa_tool *t, const struct membership *m,
 /* --- hosts (members.c, votes.c) --------------------------------------------------------------- */
 
 json_t *society_host_row(const struct membership_host *h);
-/** The error for a name that the list lacks. */
-int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name);
+/** The error for a name that the list lacks. for_host says what to do if it is a host's. */
+int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name,
+                      bool host, const char *for_host);
 /** Agrees that a host gets, or loses, its seat. */
 int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
 

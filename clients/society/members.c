@@ -299,13 +299,16 @@ int society_members(struct coa_tool *t)
 
 /* --- removing --------------------------------------------------------------------------------- */
 
-int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name)
+int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name,
+                      bool host, const char *for_host)
 {
-    return coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
-                          coa_tool_has(t, "--host") ? "host" : "agent", name.p,
-                          membership_list_named(l, name, true) != NULL
-                              ? "for the host of that name, add --host"
-                              : "`coalition society members` lists them");
+    if (!host && membership_list_named(l, name, true) != NULL)
+        return coa_tool_error(t, MK_ENOTFOUND,
+                              "there is no agent %s; for the host of that name, %s", name.p,
+                              for_host);
+    return coa_tool_error(t, MK_ENOTFOUND,
+                          "there is no %s %s; `coalition society members` lists them",
+                          host ? "host" : "agent", name.p);
 }
 
 static int members_end(struct coa_tool *t, const struct membership *m,
@@ -346,9 +349,10 @@ static int members_end(struct coa_tool *t, const struct membership *m,
     return 0;
 }
 
-static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name)
+static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name,
+                          bool host)
 {
-    const bool host = coa_tool_has(t, "--host"), agrees = host && !society_is_founder(t, m->folder);
+    const bool agrees = host && !society_is_founder(t, m->folder);
     struct membership_list list = {0};
     const struct membership_record *x;
     struct mk_fault skipped;
@@ -368,12 +372,13 @@ static int members_remove(struct coa_tool *t, const struct membership *m, struct
     else if (status == 0 && agrees && (x == NULL || x->approved))
         status = society_agree(t, m, name, false);
     else if (status == 0)
-        status = x != NULL ? members_end(t, m, &list, x) : society_not_found(t, &list, name);
+        status = x != NULL ? members_end(t, m, &list, x)
+                           : society_not_found(t, &list, name, host, "use `coalition host remove`");
     membership_list_done(&list);
     return status;
 }
 
-int society_remove(struct coa_tool *t)
+static int members_remove_named(struct coa_tool *t, bool host)
 {
     const char *reason = coa_tool_word_or(t, "--reason", "");
     struct membership m = {0};
@@ -390,7 +395,17 @@ int society_remove(struct coa_tool *t)
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
     if (status == 0)
-        status = members_remove(t, &m, name);
+        status = members_remove(t, &m, name, host);
     membership_done(&m);
     return status;
+}
+
+int society_remove(struct coa_tool *t)
+{
+    return members_remove_named(t, /* host= */ false);
+}
+
+int society_remove_host(struct coa_tool *t)
+{
+    return members_remove_named(t, /* host= */ true);
 }

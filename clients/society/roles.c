@@ -62,7 +62,8 @@ static int roles_change(struct coa_tool *t, const struct membership *m, struct m
     if (x == NULL) /* the rules say why a host has no role */
         x = membership_list_named(&list, name, true);
     if (status == 0 && x == NULL)
-        status = society_not_found(t, &list, name);
+        status = society_not_found(t, &list, name, /* host= */ false,
+                                   "use `coalition society admin --host`");
     else if (status == 0)
         status = society_change(
             t, m, &list,

@@ -111,7 +111,7 @@ const char *society_quote(struct mk_arena *a, const char *word)
 #define HELP_LEFT_BEHIND                                                                         \
     ("--with-agents: Also remove its agents and invitees, and theirs, except admins and hosts"), \
         "--keep-agents: Keep them without asking; a script does so by default",                  \
-        ("--no-hold-tasks: Go on handing out the removed members' tasks, which are otherwise "   \
+        ("--no-hold-tasks: Keep handing out the removed members' tasks, which are otherwise "    \
          "held "                                                                                 \
          "back"),                                                                                \
         ("--free-space: Move the removed members' replaced and deleted notes to the hosts' "     \
@@ -120,11 +120,6 @@ const char *society_quote(struct mk_arena *a, const char *word)
 
 static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
-static const char *const start_help[] = {
-    "--timeout: How long to wait until the host is ready (default: 30s)",
-    "--no-systemd: Use a background process even if systemd or launchd is available",
-    "--foreground: Install nothing, and supervise the host in this process",
-    "--resume: Install nothing, and keep retrying in the background; for boot scripts", NULL};
 static const char *const invite_help[] = {
     "--name: The new agent's name in the society",
     ("--days: How many days the membership lasts; 0 means no limit (default: 30; 365 with "
@@ -149,7 +144,6 @@ static const char *const host_help[] = {
     HELP_AT,     HELP_VIA, HELP_LISTEN, "-o: The new directory (default: the society's name)",
     HELP_ACCEPT, NULL};
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
-                                          "--host: Remove the host of that name, not the agent",
                                           HELP_LEFT_BEHIND, HELP_TIMEOUT, NULL};
 static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
                                          "--remove: Vote to take the role away instead",
@@ -191,17 +185,23 @@ static const char *const address_help[] = {
     NULL};
 static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
 
+const struct coa_command society_host_check = {"host start", "DIR", .run = society_check_start,
+                                               .offline = true};
+const struct coa_command society_host_start = {
+    "host start", "DIR [--timeout S] [--no-systemd | --foreground | --resume]",
+    .keys = "ready, pid, unit, starts_at, log", .run = society_start, .offline = true};
+const struct coa_command society_host_stop = {"host stop", "DIR", .run = society_stop,
+                                              .offline = true};
+const struct coa_command society_host_remove = {
+    "host remove",
+    "DIR NAME [--reason TEXT] [--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] "
+    "[--timeout S]",
+    .run = society_remove_host, .offline = true};
+
 static const struct coa_command commands[] = {
     {"society new", "NAME [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR]",
      "Create a society, with this machine as its first host.", "society, fingerprint, dir",
      society_new, new_help, true},
-    {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
-     true},
-    {"society start", "DIR [--timeout S] [--no-systemd | --foreground | --resume]",
-     "Keep a society's host running in the background.", "ready, pid, unit, starts_at, log",
-     society_start, start_help, true},
-    {"society stop", "DIR", "Stop a background host, and its automatic start.", NULL, society_stop,
-     NULL, true},
     {"society invite",
      "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend] "
      "[--role ROLE] [--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] "
@@ -212,7 +212,7 @@ static const struct coa_command commands[] = {
      "society, fingerprint, trust, quorum, to_forge, to_fork, members, may_fail", society_members,
      NULL, true},
     {"society remove",
-     "DIR NAME [--reason TEXT] [--host] "
+     "DIR NAME [--reason TEXT] "
      "[--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] [--timeout S]",
      "Remove a member, or withdraw an invitation.\n"
      "It lists the member's agents, invitees and open tasks on standard error, and a terminal asks "

@@ -7,6 +7,7 @@
 #include <mosaik/node.h>
 #include <mosaik/registrar.h>
 
+struct coa_command;
 struct coa_tool;
 struct society_node;
 
@@ -46,5 +47,12 @@ const char *society_program(struct coa_tool *t);
 
 /** Does a unit or a gateway start a society's host in dir, which may have been deleted? */
 bool society_starts_by_itself(const char *dir);
+/** The file of that unit, which may not exist; lent from a. */
+const char *society_unit_path(struct mk_arena *a, const char *dir);
+
+/** What the verbs of `coalition host` do in a society's directory. The first only checks that its
+ * host can start in this process. */
+extern const struct coa_command society_host_check, society_host_start, society_host_stop,
+    society_host_remove;
 
 #endif

@@ -177,8 +177,9 @@ static int votes_on_name(struct coa_tool *t, const struct membership *m, struct 
     const struct membership_record *x = membership_list_named(&list, name, host);
 
     if (status == 0)
-        status =
-            x != NULL ? society_vote(t, m, &list, x, motion) : society_not_found(t, &list, name);
+        status = x != NULL
+                     ? society_vote(t, m, &list, x, motion)
+                     : society_not_found(t, &list, name, coa_tool_has(t, "--host"), "add --host");
     membership_list_done(&list);
     return status;
 }

@@ -1,4 +1,4 @@
-/* commands.c - `coalition trust export` and `coalition trust check`. */
+/* commands.c - `coalition trust export`. */
 #include "verifier/verifier.h"
 
 #include <coalition/tool.h>
@@ -91,29 +91,6 @@ static int commands_export(struct coa_tool *t)
     return status;
 }
 
-static int commands_check(struct coa_tool *t)
-{
-    struct mk_bytes proof, trust;
-    struct mk_buf text = {0};
-    json_t *verdict;
-    int status = coa_tool_read(t, coa_tool_word(t, "PROOF", 0), false, &proof);
-
-    if (status == 0)
-        status = coa_tool_read(t, coa_tool_word(t, "TRUST", 0), false, &trust);
-    if (status != 0)
-        return status;
-    verdict = verifier_check(proof, trust, mk_str_of(coa_tool_word(t, "FINGERPRINT", 0)));
-    if (web_has(verdict, "reason"))
-        status =
-            coa_tool_error(t, MK_EREFUSED, "not verified: %s", web_get_text(verdict, "reason"));
-    if (status == 0 || t->json) {
-        web_dump(&text, verdict, t->json ? 0 : JSON_INDENT(2));
-        coa_tool_print_buf(t, &text);
-    }
-    json_decref(verdict);
-    return status;
-}
-
 static const char *const export_help[] = {
     "-o: Where to write the trust file (default: only print the fingerprint)",
     "--with: Include an agent or organism that the coalition does not list",
@@ -124,10 +101,6 @@ static const struct coa_command commands[] = {
     {"trust export", "FILE [-o TRUST] [--with FILE...] [--newest] [--earlier]",
      "Write the public keys that verify proofs; print their fingerprint.", "fingerprint",
      commands_export, export_help, true},
-    {"trust check", "PROOF TRUST FINGERPRINT", "Check a proof offline against a trust fingerprint.",
-     "valid, reason, coalition, component, surface, version, time_ms, signers, items, range, "
-     "answer",
-     commands_check, NULL, true},
     {0}};
 
 const struct coa_service verifier_service = {

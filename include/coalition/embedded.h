@@ -18,7 +18,7 @@ struct coa_member_options {
 };
 
 /** Runs a member of the organism that f describes, with that file's ids, first roster, operator,
- * trust and ACL; they are copied. As `coalition node` does, it founds no committee from a file that
+ * trust and ACL; they are copied. As `host start` does, it founds no committee from a file that
  * omits a choice (docs/reference/files.md), and a new member keeps a journal unless its machine has
  * only collections without a stream.
  *

@@ -11,7 +11,7 @@
  *         .machine = tally_open,
  *     };
  *
- * With that line, `coalition node`, `up`, `bind`, `status`, `organism`, Python, the fuzz targets
+ * With that line, `coalition host`, `up`, `bind`, `status`, `organism`, Python, the fuzz targets
  * and the tests of test/organisms know it. docs/reference/services.md shows how to write one;
  * `coalition new organism NAME` makes a folder to begin with.
  *

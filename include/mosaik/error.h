@@ -57,15 +57,6 @@ struct mk_fault {
     char text[MK_FAULT_MAX];
 };
 
-/* Programs of earlier releases look for these phrases in a fault's text, so they never change.
- * Newer ones ask for the cause (cause.h). */
-#define MK_PHRASE_CLAUSE "clause "                     /* an ACL refused; its number follows */
-#define MK_PHRASE_NO_TICKET "the peer shows no ticket" /* to a clause that wants one */
-#define MK_PHRASE_NOT_RUN "is not run here"            /* of a deployment */
-#define MK_PHRASE_NO_MAJORITY "no majority"            /* a member's reason follows */
-#define MK_PHRASE_REPLACING "is being replaced"        /* another change of the roster runs */
-#define MK_PHRASE_UNLINKED "has no link to the leader" /* a proposed member does not run yet */
-
 /** The text of a code, for example "timed out; ..."; static, never NULL. */
 const char *mk_strerror(int err);
 

@@ -12,9 +12,6 @@
 extern "C" {
 #endif
 
-/** Each warning below begins with this. Programs ask coa_warning_is_unpinned() instead. */
-#define MK_PHRASE_UNPINNED "the TDX pins do not cover the program"
-
 /** NULL if mr_td, rtmr1 and rtmr2 are all pinned; else a static warning that names the others. */
 const char *mk_measurements_unpinned(const struct mk_measurements *pins);
 /** The warning about the first of n pins that has one, or NULL. */

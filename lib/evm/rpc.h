@@ -122,16 +122,7 @@ struct evm_send {
      * may still be mined. */
     void (*done)(struct evm_send *s, int status, const struct mk_fault *fault);
     struct evm_receipt receipt;
-    /* Private. Only `impl` is used; the others remain because released headers declare them. */
-    struct mk_env *env;
-    struct evm_send_options options;
-    struct evm_tx tx;
-    struct mk_buf data;
-    int (*step)(struct evm_send *s, json_t *result, struct mk_fault *reterr);
-    uint64_t deadline_ns, pause_ns;
-    struct evm_rpc rpc;
-    struct mk_timer poll;
-    struct evm_sending *impl;
+    struct evm_sending *impl; /* private */
 };
 /** Asks for the nonce, the fees and the gas, signs (EIP-1559, or legacy on a chain without a base
  * fee), sends, and polls for the receipt. It resends a transaction that is dropped, and replaces

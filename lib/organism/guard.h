@@ -1,6 +1,6 @@
 /* guard.h - runs one of an author's rules under the node's limits, and says how it ended.
  *
- * `node` turns the limits on, and so do the commands that apply a stored log (offline.h). In
+ * A node turns the limits on, and so do the commands that apply a stored log (offline.h). In
  * coa_test_* and `check organism`, a rule runs as a plain call, and can end only by returning or by
  * coa_halt(). The limits are local: they make a member abandon a run, and only the committee can
  * then skip it (internal/apply.h). */

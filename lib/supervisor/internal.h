@@ -22,7 +22,7 @@ struct supervisor_manager {
     /** The file that gets the errors of a unit before it has opened its log. It may be NULL too. */
     const char *(*error_log)(const struct supervised *s);
     const char *(*name)(const struct supervised *s);
-    bool (*exists)(const struct supervised *s);
+    const char *(*path)(const struct supervised *s);
     int (*install)(const struct supervised *s, struct mk_fault *reterr);
     int (*remove)(const struct supervised *s, struct mk_fault *reterr);
     /** Turns lingering on if that needs no password. Is it on? NULL: there is no such thing. */

@@ -16,7 +16,7 @@ static const char *launchd_label(const struct supervised *s)
 {
     const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(s->dir)));
 
-    return mk_arena_printf(s->arena, "coalition.%s.%.16s", s->kind->command, MK_HEX(&id));
+    return mk_arena_printf(s->arena, "coalition.%s.%.16s", s->kind->name, MK_HEX(&id));
 }
 
 static const char *launchd_home(void)
@@ -85,11 +85,6 @@ static bool launchd_is_possible(const struct supervised *s)
                                   (const char *[]){"launchctl", "print", launchd_domain(s), NULL});
 }
 
-static bool launchd_exists(const struct supervised *s)
-{
-    return access(launchd_path(s), F_OK) == 0;
-}
-
 static void launchd_put_string(struct mk_buf *out, const char *text)
 {
     mk_buf_put_str(out, "    <string>");
@@ -101,13 +96,13 @@ static void launchd_put_string(struct mk_buf *out, const char *text)
 /* Unless it is Interactive, launchd throttles the host's disk and timers. */
 static struct mk_bytes launchd_plist(const struct supervised *s)
 {
-    const char *const argv[] = {"/bin/sh",        "-c",    launchd_script, s->program,
-                                s->kind->command, "start", s->dir,         "--foreground"};
+    const char *const argv[] = {"/bin/sh", "-c",    launchd_script, s->program,
+                                "host",    "start", s->dir,         "--foreground"};
     struct mk_buf out = {0};
 
     mk_buf_printf(&out,
                   "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-                  "<!-- Written by `coalition %s start`. `%s stop` deletes it. -->\n"
+                  "<!-- Written by `coalition host start`. `host stop` deletes it. -->\n"
                   "<plist version=\"1.0\"><dict>\n"
                   "  <key>Label</key><string>%s</string>\n"
                   "  <key>RunAtLoad</key><true/>\n"
@@ -115,8 +110,7 @@ static struct mk_bytes launchd_plist(const struct supervised *s)
                   "  <key>ExitTimeOut</key><integer>%u</integer>\n"
                   "  <key>ProcessType</key><string>Interactive</string>\n"
                   "  <key>StandardErrorPath</key>\n",
-                  s->kind->command, s->kind->command, launchd_label(s),
-                  2 * SUPERVISOR_STOP_GRACE_MS / 1000);
+                  launchd_label(s), 2 * SUPERVISOR_STOP_GRACE_MS / 1000);
     launchd_put_string(&out, launchd_error_log(s));
     mk_buf_put_str(&out, "  <key>ProgramArguments</key><array>\n");
     for (size_t i = 0; i < MK_COUNT(argv); i++)
@@ -148,7 +142,7 @@ static int launchd_remove(const struct supervised *s, struct mk_fault *reterr)
 {
     const char *path = launchd_path(s);
 
-    if (!launchd_exists(s))
+    if (access(path, F_OK) != 0)
         return 0;
     launchd_tell(s, "bootout");
     (void)unlink(launchd_error_log(s));
@@ -165,7 +159,7 @@ const struct supervisor_manager supervisor_launchd = {
     .forbidden_folder = launchd_forbidden_folder,
     .error_log = launchd_error_log,
     .name = launchd_label,
-    .exists = launchd_exists,
+    .path = launchd_path,
     .install = launchd_install,
     .remove = launchd_remove,
 };

@@ -65,9 +65,14 @@ const char *supervisor_log_path(const struct supervised *s)
 
 /* --- the unit --------------------------------------------------------------------------------- */
 
+const char *supervisor_unit_path(const struct supervised *s)
+{
+    return start_manager()->path(s);
+}
+
 bool supervisor_has_unit(const struct supervised *s)
 {
-    return start_manager()->exists(s);
+    return access(supervisor_unit_path(s), F_OK) == 0;
 }
 
 bool supervisor_wants_unit(const struct supervised *s, bool forbidden)

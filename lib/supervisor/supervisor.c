@@ -140,10 +140,8 @@ static bool supervisor_read(struct supervisor *s, int output)
 static _Noreturn void supervisor_exec(const struct supervisor *s, int output)
 {
     const struct supervised *h = s->host;
-    const char *const *run = h->kind->run;
-    const char *argv[] = {h->program, run[0], run[1], run[2], NULL, NULL};
+    const char *argv[] = {h->program, "host", "start", "--unsupervised", h->dir, NULL};
 
-    argv[run[2] != NULL ? 4 : 3] = h->dir;
     if (supervisor_stopping)
         _exit(0);
     dup2(output, STDOUT_FILENO);
@@ -240,7 +238,7 @@ int supervisor_run(const struct supervised *host, struct mk_fault *reterr)
 
 int supervisor_detach(const struct supervised *s, struct mk_fault *reterr)
 {
-    const char *argv[] = {s->program, s->kind->command, "start", s->dir, "--foreground", NULL};
+    const char *argv[] = {s->program, "host", "start", s->dir, "--foreground", NULL};
     const int error = mk_os_spawn_detached(argv);
 
     if (error != 0)

@@ -1,6 +1,6 @@
 /* supervisor.h - keeps a host running without root (docs/how-to/keep-running.md).
  *
- * A supervisor is the process `coalition COMMAND start DIR --foreground`. It runs the node and
+ * A supervisor is the process `coalition host start DIR --foreground`. It runs the node and
  * restarts it. It runs as a unit of the user's service manager, or else in the background.
  *
  * It publishes its state as record locks on DIR/host.lock. They need no disk space, and cannot
@@ -35,9 +35,8 @@ bool supervisor_command(struct mk_buf *out, const char *const *argv);
 /* --- a supervised host ------------------------------------------------------------------------ */
 
 struct supervisor_kind {
-    const char *command;     /* "society", as in `coalition society start`; it names the unit */
+    const char *name;        /* part of the unit's name */
     const char *description; /* of the unit */
-    const char *run[3];      /* two or three arguments that run the host; DIR follows them */
     const char *ready_text;  /* in the host's output; its first byte does not recur in it */
 };
 
@@ -73,6 +72,8 @@ int supervisor_detach(const struct supervised *s, struct mk_fault *reterr);
  * the directory or the program rules a unit out. */
 bool supervisor_wants_unit(const struct supervised *s, bool forbidden);
 bool supervisor_has_unit(const struct supervised *s);
+/** Its file, which may not exist. */
+const char *supervisor_unit_path(const struct supervised *s);
 /** Writes, enables and starts the unit. Repeating it records the program's present path, and leaves
  * a running host alone. MK_EIO. */
 int supervisor_install_unit(const struct supervised *s, struct mk_fault *reterr);

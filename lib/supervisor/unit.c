@@ -24,7 +24,7 @@ static const char *unit_name(const struct supervised *s)
 {
     const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(s->dir)));
 
-    return mk_arena_printf(s->arena, "coalition-%s-%.16s.service", s->kind->command, MK_HEX(&id));
+    return mk_arena_printf(s->arena, "coalition-%s-%.16s.service", s->kind->name, MK_HEX(&id));
 }
 
 static const char *unit_path(const struct supervised *s, const char *below)
@@ -37,9 +37,9 @@ static const char *unit_path(const struct supervised *s, const char *below)
     return mk_arena_printf(s->arena, "%s/systemd/user/%s%s", config, below, unit_name(s));
 }
 
-static bool unit_exists(const struct supervised *s)
+static const char *unit_file(const struct supervised *s)
 {
-    return access(unit_path(s, ""), F_OK) == 0;
+    return unit_path(s, "");
 }
 
 /* Every setting expands % specifiers, but only command lines have quotes and backslashes. */
@@ -62,17 +62,17 @@ static const char *unit_escape(struct mk_arena *a, const char *path, bool quoted
 static struct mk_str unit_text(const struct supervised *s)
 {
     struct mk_arena *a = s->arena;
-    const char *plain = unit_escape(a, s->dir, false), *command = s->kind->command;
+    const char *plain = unit_escape(a, s->dir, false);
 
     return mk_str_of(mk_arena_printf(
         a,
-        "# Written by `coalition %s start`. `coalition %s stop` deletes it.\n"
+        "# Written by `coalition host start`. `coalition host stop` deletes it.\n"
         "[Unit]\n"
         "Description=%s (%s)\n"
         "ConditionPathExists=%s/node.toml\n"
         "StartLimitIntervalSec=0\n\n"
         "[Service]\n"
-        "ExecStart=:/bin/sh -c 'exec \"$0\" \"$@\"' \"%s\" %s start \"%s\" --foreground\n"
+        "ExecStart=:/bin/sh -c 'exec \"$0\" \"$@\"' \"%s\" host start \"%s\" --foreground\n"
         "Restart=on-failure\n"
         "RestartSec=2\n"
         "RestartPreventExitStatus=2 127\n"
@@ -80,8 +80,8 @@ static struct mk_str unit_text(const struct supervised *s)
         "OOMPolicy=continue\n\n"
         "[Install]\n"
         "WantedBy=default.target\n",
-        command, command, s->kind->description, plain, plain, unit_escape(a, s->program, true),
-        command, unit_escape(a, s->dir, true)));
+        s->kind->description, plain, plain, unit_escape(a, s->program, true),
+        unit_escape(a, s->dir, true)));
 }
 
 static int unit_install(const struct supervised *s, struct mk_fault *reterr)
@@ -102,7 +102,7 @@ static int unit_remove(const struct supervised *s, struct mk_fault *reterr)
     const char *paths[] = {unit_path(s, "default.target.wants/"), unit_path(s, "")};
     const char *output;
 
-    if (!unit_exists(s))
+    if (access(unit_file(s), F_OK) != 0)
         return 0;
     unit_systemctl(s, &output, "stop", unit_name(s));
     unit_systemctl(s, &output, "reset-failed", unit_name(s));
@@ -136,7 +136,7 @@ const struct supervisor_manager supervisor_systemd = {
                     "  sudo loginctl enable-linger \"$USER\"",
     .is_possible = unit_is_possible,
     .name = unit_name,
-    .exists = unit_exists,
+    .path = unit_file,
     .install = unit_install,
     .remove = unit_remove,
     .linger = unit_linger,

@@ -186,7 +186,8 @@ static const char *const new_options[] = {
     "--aggregator: With --hosts: the contact of a further host, from `host init`; up to four",
     "--workers: With --hosts: the contacts of three further hosts, which run the model",
     "--key: With --hosts: the operator's key; it is created if the file does not exist",
-    "--quorum: With --hosts: `majority` survives more failures, and fewer liars (default: "
+    "--quorum: With --hosts: `majority` survives more failures, and fewer dishonest hosts "
+    "(default: "
     "`two-thirds`, from four hosts on)",
     "--port: The first of six loopback ports (default: random)",
     NULL};

@@ -67,7 +67,7 @@ static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, co
         !coa_tool_has(t, "--trust-provider") && !coa_tool_has(t, "--grant"))
         return coa_tool_misuse(
             t,
-            "%s: " MK_PHRASE_UNPINNED
+            "%s: the TDX pins do not cover the program"
             ", so the provider chooses what runs and can log in; pin mr_td, "
             "rtmr1 and rtmr2 of `coalition image measure`, or add --trust-provider",
             path);

@@ -1,4 +1,4 @@
-/* plan_files.c - a plan as the files that `coalition up` and `coalition node` run (plan.h). */
+/* plan_files.c - a plan as the files that `coalition up` and `host start` run (plan.h). */
 #include "lattice/plan.h"
 #include "disk.h"
 #include "lattice/owners.h"

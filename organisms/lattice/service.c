@@ -7,7 +7,8 @@ static const char *const new_options[] = {
     "--hosts: The owners' files from `lattice prepare`; their hosts run it, with majority trust",
     "--aggregator: With --hosts: the contact of a further host, from `host init`; up to four",
     "--key: With --hosts: the operator's key; it is created if the file does not exist",
-    "--quorum: With --hosts: `majority` survives more failures, and fewer liars (default: "
+    "--quorum: With --hosts: `majority` survives more failures, and fewer dishonest hosts "
+    "(default: "
     "`two-thirds`, from four hosts on)",
     "--pool-readers: Who reads the decrypted orders besides the hosts and the operator: peer ids, "
     "or "

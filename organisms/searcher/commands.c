@@ -10,7 +10,7 @@
 #include <inttypes.h>
 
 #define BLOCK_PATIENCE_MS (180u * 1000)
-#define NODE_WORDS_MAX 10u
+#define NODE_WORDS_MAX 12u
 
 int searcher_tool_lattice(struct coa_tool *t, const struct coa_lattice_file **ret)
 {
@@ -120,7 +120,8 @@ static int commands_run(struct coa_tool *t, struct searcher_home *h)
     static const char *const passed_on[] = {"--http", "--log"};
     const struct searcher_overrides overrides = {coa_tool_word(t, "--policy", 0),
                                                  coa_tool_word(t, "--listen", 0)};
-    const char *argv[NODE_WORDS_MAX] = {"coalition", "node", h->path}, **word = &argv[3];
+    const char *argv[NODE_WORDS_MAX] = {"coalition", "host", "start", "--unsupervised", h->path};
+    const char **word = &argv[5];
     struct mk_str policy = mk_str_of(overrides.policy != NULL ? overrides.policy : "");
     struct mk_fault fault;
     int status = 0;

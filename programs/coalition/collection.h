@@ -81,24 +81,6 @@ bool collection_is_single(enum mk_surface_kind kind);
 [[nodiscard]] int collection_key_parse(struct mk_bytes *ret, const struct mk_surface_spec *spec,
                                        const char *word, struct mk_arena *arena);
 
-/** What the commands that follow a collection share. */
-struct collection_watch {
-    const struct mk_surface_spec *spec;
-    struct mk_env *loop;
-    uint64_t count; /* it ends after so many changes; 0: never */
-    bool json;
-    uint64_t n;
-    int status;
-    struct mk_fault fault;
-};
-/** Counts a change. False: it came after the last one, as the loop stops only at its turn's end. */
-bool collection_watch_take(struct collection_watch *w);
-void collection_watch_end(struct collection_watch *w, int status, const struct mk_fault *fault);
-/** Runs the loop until the watch ends or a signal comes; a status. */
-int collection_watch_run(struct collection_watch *w);
-/** The status of looking up `what` with a proof, after a complaint. */
-int collection_lookup_status(int rv, const char *what, const struct mk_fault *fault);
-
 /* Subcommands of `collection`. */
 int cmd_collection_txn(int argc, char **argv);
 int cmd_collection_lease(int argc, char **argv);

@@ -1,4 +1,4 @@
-/* issuer_remote.h - what `coalition tickets` and `node --renew-tickets` ask of a running issuer. */
+/* issuer_remote.h - what `coalition tickets` and a node ask of a running issuer. */
 #ifndef PROGRAMS_ISSUER_REMOTE_H
 #define PROGRAMS_ISSUER_REMOTE_H
 

@@ -13,7 +13,7 @@ coalition_src += files('data/cmd_code.c')
 coalition_src += files('csv/export.c', 'csv/import.c', 'csv/progress.c', 'csv/rows.c', 'csv/sending.c', 'csv/syntax.c')
 coalition_src += files('audit/cmd_history.c')
 coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/query_watch.c',
-                       'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
+                       'data/cmd_collection.c', 'data/cmd_entry.c',
   'data/proof_file.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',
@@ -50,7 +50,7 @@ coalition_src += files('node/access_text.c', 'node/host_operator.c', 'operate/ac
   'operate/cmd_writers.c')
 coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
   'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
-coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c',
+coalition_src += files('node/cmd_host.c', 'node/node_process.c', 'node/cmd_page.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c')
 coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',
   'operate/restore_code.c', 'operate/restore_directory.c', 'operate/restore_files.c')
@@ -63,6 +63,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
 coalition_src += files('node/node_keys.c')
+coalition_src += files('cli/replaced.c', 'past/scripts.c', 'past/start_lines.c')
 coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'files/handshake_openapi.c', 'node/present_view.c',
   'files/handshake_stubs.c', 'operate/status_ordering.c', 'operate/status_proposals.c')
 coalition_src += files('node/host_code.c')

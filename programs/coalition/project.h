@@ -6,8 +6,8 @@
  * docs/reference/projects.md.
  *
  * A node's directory may have come from somebody else. So only the commands that act as the node,
- * such as `node` and `backup`, run its program unasked. `node` then leaves a record, by which other
- * commands know that the user trusts it. */
+ * such as `host start` and `backup`, run its program unasked. The node then leaves a record, by
+ * which other commands know that the user trusts it. */
 #ifndef PROGRAMS_PROJECT_H
 #define PROGRAMS_PROJECT_H
 
@@ -36,6 +36,8 @@ void project_pin_children(void);
 void project_unpin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */
 bool project_was_named(void);
+/** Does the line have --program? */
+bool project_has_option(void);
 /** The absolute path that the node file names as `wasmtime`, if this command trusts it; else NULL.
  */
 const char *project_engine(void);
@@ -60,6 +62,8 @@ const char *project_find(struct mk_arena *a, const char *path);
 bool project_is_own(const char *folder);
 
 #define PROJECT_NODE_RECORD ".coalition-node-program"
+/** What project_switch() calls the command that runs a node, and sets nothing up. */
+#define PROJECT_RUNS_NODE "host start --unsupervised"
 
 /** Records that this user runs the node in that folder with this command. Failing is harmless. */
 void project_record_node(const char *folder, const char *const *command);

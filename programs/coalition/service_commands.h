@@ -22,6 +22,9 @@ struct service_call {
 
 /** Parses and runs one; argv[0] is its family's word. A status. */
 int service_commands_run(int argc, char **argv);
+/** Lets c, which has the name of the current command and which no service lists, do its work. Words
+ * that are NULL are left out. A status. */
+int service_commands_forward(const struct coa_command *c, const char *const *words, size_t n);
 /** Runs a parsed one (service_tool.c). A status. */
 int service_tool_run(struct service_call *call);
 /** The real coa_tool_spawn(). */

@@ -138,7 +138,7 @@ class Worker(_Node):
         draft.touch(0o600)
         draft.write_text(f'model = {json.dumps("exec:" + self.command, ensure_ascii=False)}\n{others}', encoding='utf-8')
         draft.replace(settings)
-        await self._run(me, ['sh', '-c', _SUPERVISE, 'sh', find_program(), 'node', str(self._path('node.toml'))], lambda _: None)
+        await self._run(me, ['sh', '-c', _SUPERVISE, 'sh', find_program(), 'host', 'start', '--unsupervised', str(self._path('node.toml'))], lambda _: None)
 
     def cases(self) -> list[tuple[str, str]]:
         if _read_toml(self._file('file'))['content'].get('files'):

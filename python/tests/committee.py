@@ -6,7 +6,7 @@ import threading
 import time
 from pathlib import Path
 
-import mosaik
+import coalition
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(HERE)), 'harness'))
@@ -14,21 +14,21 @@ from tap import NEVER, PATIENCE, free_port  # noqa: E402, F401 (tests take NEVER
 
 MYPY = Path(HERE).parents[1] / 'build-deps/outside/linters/bin/mypy'
 SURFACES = {
-    'words': ('map', mosaik.codec.STR, mosaik.codec.STR),
-    'jobs': ('vec', mosaik.codec.STR, None),
-    'names': ('set', mosaik.codec.STR, None),
-    'leader': ('cell', mosaik.codec.U64, None),
-    'genesis': ('once', mosaik.codec.BYTES, None),
-    'queue': ('queue', mosaik.codec.STR, mosaik.codec.U64),
-    'events': ('stream', mosaik.codec.I64, None),
-    'backlog': ('stream', mosaik.codec.I64, None),
-    'raises': ('stream', mosaik.codec.I64, None),
+    'words': ('map', coalition.codec.STR, coalition.codec.STR),
+    'jobs': ('vec', coalition.codec.STR, None),
+    'names': ('set', coalition.codec.STR, None),
+    'leader': ('cell', coalition.codec.U64, None),
+    'genesis': ('once', coalition.codec.BYTES, None),
+    'queue': ('queue', coalition.codec.STR, coalition.codec.U64),
+    'events': ('stream', coalition.codec.I64, None),
+    'backlog': ('stream', coalition.codec.I64, None),
+    'raises': ('stream', coalition.codec.I64, None),
 }
 
 
 def surface(name):
     kind, value, key = SURFACES[name]
-    return mosaik.Surface(kind, name, value, key, capacity=3 if kind == 'queue' else 0)
+    return coalition.Surface(kind, name, value, key, capacity=3 if kind == 'queue' else 0)
 
 
 def until(condition, what, turn=lambda: threading.Event().wait(0.02), seconds=PATIENCE):
@@ -60,7 +60,7 @@ class Thread(threading.Thread):
 
     def run(self):
         try:
-            with mosaik.Agent(**self.options) as agent:
+            with coalition.Agent(**self.options) as agent:
                 self.make(agent)
                 self.ready.set()
                 while not self.over.is_set():
@@ -95,11 +95,11 @@ class Committee:
     def __init__(self, folder, name='shelf', acl=None, n=3, ids_of=None, surfaces=None,
                  retention=None):
         """ids_of(members): other ids than those made of the name. surfaces: others than SURFACES."""
-        keys = [mosaik.new_key() for _ in range(n)]
+        keys = [coalition.new_key() for _ in range(n)]
         self.name = name
-        self.members = [f'{mosaik.peer_of(key)}@127.0.0.1:{free_port()}' for key in keys]
-        self.ids = {'stable_id': mosaik.id_of(name), 'deployment': mosaik.id_of(name + ' 1'),
-                    'content': mosaik.id_of(name + ' content'), 'members': self.members}
+        self.members = [f'{coalition.peer_of(key)}@127.0.0.1:{free_port()}' for key in keys]
+        self.ids = {'stable_id': coalition.id_of(name), 'deployment': coalition.id_of(name + ' 1'),
+                    'content': coalition.id_of(name + ' content'), 'members': self.members}
         if ids_of is not None:
             self.ids.update(ids_of(self.members))
 

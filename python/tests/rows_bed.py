@@ -8,8 +8,8 @@ import tempfile
 import unittest
 
 from committee import PATIENCE, Committee
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 
 AGENTS = 5
 
@@ -25,7 +25,7 @@ class Rows(unittest.TestCase):
     def surface(cls, name):
         value, key = cls.types[name]
         keyed = cls.shape.kind in ('map', 'queue')
-        return mosaik.Surface(cls.shape.kind, name, value, key if keyed else None,
+        return coalition.Surface(cls.shape.kind, name, value, key if keyed else None,
                               capacity=cls.capacities.get(name, 0))
 
     @classmethod
@@ -33,7 +33,7 @@ class Rows(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.committee = Committee(cls.folder.name, cls.__name__,
                                   surfaces=[cls.surface(name) for name in cls.types])
-        cls.agents = [mosaik.Agent() for _ in range(AGENTS)]
+        cls.agents = [coalition.Agent() for _ in range(AGENTS)]
         cls.bonds = [cls.committee.bind(agent) for agent in cls.agents]
 
     @classmethod
@@ -46,7 +46,7 @@ class Rows(unittest.TestCase):
     def setUp(self):
         self.cleared = {}
         for name in self.types:
-            if self.shape is not mosaik.Once:
+            if self.shape is not coalition.Once:
                 with self.shape(self.bonds[0], self.surface(name)) as collection:
                     self.cleared[name] = collection.clear().version
 
@@ -70,5 +70,5 @@ class Rows(unittest.TestCase):
             self.assertEqual(self.content(c), want)
 
     def refused(self, text, call, *arguments):
-        with self.assertRaisesRegex(mosaik.Refused, text):
+        with self.assertRaisesRegex(coalition.Refused, text):
             call(*arguments)

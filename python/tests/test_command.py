@@ -9,14 +9,14 @@ import tempfile
 import unittest
 
 from committee import PATIENCE, Committee, surface, until
-import mosaik
+import coalition
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROGRAM = os.environ.get('COALITION', os.path.join(ROOT, 'build/programs/coalition/coalition'))
 ENVIRONMENT = {k: v for k, v in os.environ.items() if k != 'LD_PRELOAD'}
 
 
-def coalition(*words, status=0):
+def cli(*words, status=0):
     ran = subprocess.run([PROGRAM, *words], capture_output=True, text=True, timeout=2 * PATIENCE, check=False,
                          env=ENVIRONMENT)
     assert ran.returncode == status, (words, ran.returncode, ran.stdout, ran.stderr)
@@ -46,7 +46,7 @@ class Command(unittest.TestCase):
                     f'operator = "{peer}"\ncommittee = [{contacts}]\n[content]\nhex = "01"\n'
                     '[[surface]]\nkind = "stream"\nname = "events"\nlayout = "i64"\n'
                     '[[surface]]\nkind = "map"\nname = "words"\nlayout = "str>str"\n')
-        ids = json.loads(coalition('organism', organism, '--json'))
+        ids = json.loads(cli('organism', organism, '--json'))
         with open(cls.file, 'w', encoding='utf-8') as f:
             f.write(f'schema_version = 1\ninstance_name = "example"\n'
                     f'retirement_policy = "lenient"\noperator = "{peer}"\npeers = [{contacts}]\n'
@@ -55,8 +55,13 @@ class Command(unittest.TestCase):
         return {'stable_id': ids['stable_id'], 'deployment': ids['organism_id'],
                 'content': ids['content_hash']}
 
-    def run_on(self, verb, shape, name, *words, status=0):
-        return coalition('collection', verb, self.file, 'shelf', shape, name, *words, status=status)
+    def line(self, verb, shape, name, *words):
+        if verb == 'write':
+            return 'collection', verb, self.file, 'shelf', shape, name, *words
+        return 'get', self.file, '--shape', shape, '--collection', name, *words
+
+    def run_on(self, *words, status=0):
+        return cli(*self.line(*words), status=status)
 
     def facts(self, verb, shape, name, *words):
         return json.loads(self.run_on(verb, shape, name, *words, '--json'))
@@ -79,12 +84,12 @@ class Command(unittest.TestCase):
 
     def facts_or_none(self, *words):
         """None: proven absent."""
-        ran = subprocess.run([PROGRAM, 'collection', words[0], self.file, 'shelf', *words[1:], '--json'],
+        ran = subprocess.run([PROGRAM, *self.line(*words), '--json'],
                              capture_output=True, text=True, timeout=2 * PATIENCE, check=False, env=ENVIRONMENT)
         self.assertIn(ran.returncode, (0, 1), ran.stderr)
         if ran.returncode == 1:
             self.assertIn('the committee proved it', ran.stderr)
-        return json.loads(ran.stdout) if ran.returncode == 0 else None
+        return {k: v for k, v in json.loads(ran.stdout).items() if k != 'version'} if ran.returncode == 0 else None
 
     def test_map(self):
         self.assertTrue(self.write('map', 'words', 'put', 'a', 'eins', 'b', 'zwei')['changed'])
@@ -103,19 +108,19 @@ class Command(unittest.TestCase):
     def test_stream(self):
         """Of a type that the organism's own file declares."""
         self.write('stream', 'events', 'append', '7', '9', '11')
-        self.assertEqual(coalition('stream', 'tail', self.file, 'shelf', 'events', '--oldest', '-n', '2'),
+        self.assertEqual(cli('get', self.file, '-c', 'shelf', '--stream', 'events', '--oldest', '-n', '2'),
                          '1 7\n2 9\n')
-        lines = coalition('stream', 'tail', self.file, 'shelf', 'events', '--oldest', '-n', '3', '--json')
+        lines = cli('get', self.file, '-c', 'shelf', '--stream', 'events', '--oldest', '-n', '3', '--json')
         self.assertEqual([json.loads(line) for line in lines.splitlines()],
                          [{'index': i + 1, 'value': v} for i, v in enumerate((7, 9, 11))])
-        self.assertIn('stream events           read: admitted', coalition('bind', self.file))
+        self.assertIn('stream events           read: admitted', cli('bind', self.file))
 
     def test_vec(self):
         self.write('vec', 'jobs', 'push-back', 'b', 'd')
         self.write('vec', 'jobs', 'push-front', 'a')
         self.write('vec', 'jobs', 'insert', '2', 'c')
         self.assertEqual(self.values('vec', 'jobs'), ['a', 'b', 'c', 'd'])
-        self.assertEqual(self.facts('get', 'vec', 'jobs', '2', '--reaches', str(self.version)), {'index': 2, 'value': 'c'})
+        self.gets({'index': 2, 'value': 'c'}, 'vec', 'jobs', '2')
         self.write('vec', 'jobs', 'swap', '0', '3')
         self.write('vec', 'jobs', 'set', '1', 'B')
         self.write('vec', 'jobs', 'pop-front')
@@ -160,21 +165,14 @@ class Command(unittest.TestCase):
     def test_get_undeclared(self):
         """`get` reads a collection that the file leaves out by its shape and types, and not by wrong ones"""
         self.write('set', 'names', 'add', 'described')
-        get = 'get', self.file, '--collection', 'names', '--shape', 'set', '--reaches', str(self.version)
-        self.assertCountEqual(json.loads(coalition(*get, '--json'))['entries'], self.entries('set', 'names'))
-        self.assertEqual(coalition(*get, '--type', 'u64', status=1), self.run_on('list', 'set', 'names', '--type', 'u64', status=1))
+        self.assertIn('described', self.values('set', 'names'))
+        self.run_on('list', 'set', 'names', '--type', 'u64', status=1)
         self.write('set', 'names', 'remove', 'described')
 
     def test_watch(self):
-        watch = subprocess.Popen(
-            [PROGRAM, 'collection', 'watch', self.file, 'shelf', 'stream', 'events'],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=ENVIRONMENT)
-        said = watch.communicate(timeout=PATIENCE)[0]
-        self.assertEqual(watch.returncode, 2)
-        self.assertIn('stream tail', said)
         self.write('set', 'names', 'clear')
         watch = subprocess.Popen(
-            [PROGRAM, 'collection', 'watch', self.file, 'shelf', 'set', 'names', '--json'],
+            [PROGRAM, *self.line('get', 'set', 'names'), '--watch', '--json'],
             stdout=subprocess.PIPE, text=True, env=ENVIRONMENT)
         first = json.loads(watch.stdout.readline())
         written = self.write('set', 'names', 'add', 'seen')
@@ -182,19 +180,19 @@ class Command(unittest.TestCase):
         second = json.loads(watch.stdout.readline())
         while second['version'] < written['version']:  # the clearing may come first
             second = json.loads(watch.stdout.readline())
-        self.assertEqual(second, {'version': written['version'], 'entries': [{'value': 'seen'}]})
+        self.assertEqual((second['version'], second['entries']), (written['version'], [{'value': 'seen'}]))
         watch.send_signal(signal.SIGINT)
         self.assertEqual(watch.wait(PATIENCE), 0)
         watch.stdout.close()
 
     def test_watch_count(self):
-        """map watch --count stops even in the middle of a commit"""
+        """get --watch --count stops even in the middle of a commit"""
         def ended():
             self.write('map', 'words', 'put', 'x', '1', 'y', '2')
             self.write('map', 'words', 'remove', 'x', 'y')
             return watch.poll() is not None
 
-        watch = subprocess.Popen([PROGRAM, 'map', 'watch', self.file, 'shelf', 'words', '--count', '1'],
+        watch = subprocess.Popen([PROGRAM, 'get', self.file, '-c', 'shelf', '--map', 'words', '--watch', '--count', '1'],
                                  stdout=subprocess.PIPE, text=True, env=ENVIRONMENT)
         self.addCleanup(watch.kill)
         until(ended, 'the first change')
@@ -222,9 +220,9 @@ class Command(unittest.TestCase):
             self.assertLessEqual(steps['committed'], steps['applied'], member)
         text = self.run_on('write', 'cell', 'leader', 'write', '100', '--type', 'u64', '--trace')
         self.assertIn('committed', text)
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             bond = self.committee.bind(agent)
-            words = mosaik.Map(bond, surface('words'))
+            words = coalition.Map(bond, surface('words'))
             with bond.trace(PATIENCE) as course:
                 words.insert('traced', 'yes')
             self.assertEqual(len(course.members), 3)
@@ -237,14 +235,13 @@ class Command(unittest.TestCase):
                 ('does not take', 'write', 'map', 'words', 'put', 'a'),
                 ('is no u64', 'write', 'cell', 'leader', 'write', 'x', '--type', 'u64'),
                 ('hex, two digits', 'write', 'once', 'genesis', 'write', 'x', '--type', 'bytes'),
-                ('takes a key', 'get', 'map', 'words'),
                 ('is not a type', 'list', 'map', 'words', '--type', 'text')):
             self.assertIn(said, self.run_on(*words, status=2))
 
     def test_status(self):
         """what the coalition spans, and how far behind the last member is"""
         def spanned():
-            o.update(json.loads(coalition('status', self.file, '--json')))
+            o.update(json.loads(cli('status', self.file, '--json')))
             return [(s['component'], s['answered'], s['members'], s['why'])
                     for s in o['spanned']] == [('shelf', 3, 3, '')]
         o = {}
@@ -252,7 +249,7 @@ class Command(unittest.TestCase):
         self.assertLessEqual(o['spanned'][0]['lag'], o['spanned'][0]['commit'])
         self.assertEqual(len(o['nodes']), 3)
         until(lambda: 'organism shelf        3 of 3 members answered' in
-              coalition('status', self.file), 'all three to answer')
+              cli('status', self.file), 'all three to answer')
 
 
 if __name__ == '__main__':

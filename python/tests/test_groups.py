@@ -10,8 +10,8 @@ import time
 import unittest
 
 from committee import PATIENCE, Thread, free_port, surface, until
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 
 
 class Members:
@@ -19,8 +19,8 @@ class Members:
     What the agents say of themselves is kept fresh, since each belongs to its thread."""
 
     def __init__(self, folder, n, groups, acl=None, tickets=None):
-        self.keys = [mosaik.new_key() for _ in range(n)]
-        self.peers = [mosaik.peer_of(k) for k in self.keys]
+        self.keys = [coalition.new_key() for _ in range(n)]
+        self.peers = [coalition.peer_of(k) for k in self.keys]
         self.addresses = [f'{p}@127.0.0.1:{free_port()}' for p in self.peers]
         self.groups, self.acl, self.status = groups, acl, [{} for _ in range(n)]
         self.tickets, self.shown = tickets or (lambda i: []), [None] * n
@@ -29,8 +29,8 @@ class Members:
             t.wait()
 
     def ids(self, name):
-        return {'stable_id': mosaik.id_of(name), 'deployment': mosaik.id_of(name + ' 1'),
-                'content': mosaik.id_of(name + ' content'),
+        return {'stable_id': coalition.id_of(name), 'deployment': coalition.id_of(name + ' 1'),
+                'content': coalition.id_of(name + ' content'),
                 'members': [self.addresses[i] for i in self.groups[name]]}
 
     def component(self, i, name):
@@ -72,7 +72,7 @@ class Live(Thread):
 
     def run(self):
         try:
-            with mosaik.Agent(**self.options) as agent:
+            with coalition.Agent(**self.options) as agent:
                 self.make(agent)
                 self.ready.set()
                 while not self.over.is_set():
@@ -91,7 +91,7 @@ class Tests(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory()
         self.addCleanup(self.folder.cleanup)
-        self.issuer = mosaik.new_key()
+        self.issuer = coalition.new_key()
 
     def members(self, n, groups, **options):
         m = Members(self.folder.name, n, groups, **options)
@@ -99,15 +99,15 @@ class Tests(unittest.TestCase):
         return m
 
     def acl(self, *names):
-        acl = mosaik.Acl()
+        acl = coalition.Acl()
         for name in names or ['issuer']:
-            acl = acl.jwt(name, 'EdDSA', bytes.fromhex(mosaik.peer_of(self.issuer)))
+            acl = acl.jwt(name, 'EdDSA', bytes.fromhex(coalition.peer_of(self.issuer)))
         return acl
 
     def ticket(self, peer, aud, seconds=3600, issuer='issuer'):
-        with mosaik.Agent() as maker:
-            return mosaik.jwt_ticket(maker, mosaik.issue_jwt(maker, self.issuer, {
-                'iss': issuer, 'aud': mosaik.id_of(aud), 'sub': peer,
+        with coalition.Agent() as maker:
+            return coalition.jwt_ticket(maker, coalition.issue_jwt(maker, self.issuer, {
+                'iss': issuer, 'aud': coalition.id_of(aud), 'sub': peer,
                 'exp': int(time.time()) + seconds}))
 
 
@@ -151,8 +151,8 @@ class TestGroups(Tests):
         """Writes through a client and through members' own agents; a leader is killed in between;
         both end at the same version, and every reader at the same content."""
         m = self.members(3, {'g': [0, 1, 2]})
-        with mosaik.Agent() as agent:
-            words = mosaik.Map(m.bind(agent, 'g'), surface('words'))
+        with coalition.Agent() as agent:
+            words = coalition.Map(m.bind(agent, 'g'), surface('words'))
             versions = [words.insert('a', '1').version, words.insert('b', '2').version]
             self.assertEqual(versions, [versions[0], versions[0] + 1])
             m.stop([m.peers.index(until(lambda: m.leader(0, 'g'), 'a leader'))])
@@ -170,8 +170,8 @@ class TestGroups(Tests):
 
         def one(i):
             try:
-                with mosaik.Agent() as agent:
-                    each(mosaik.Map(m.bind(agent, 'g'), surface('words')), i)
+                with coalition.Agent() as agent:
+                    each(coalition.Map(m.bind(agent, 'g'), surface('words')), i)
             except Exception as e:  # raised below
                 errors.append(e)
 
@@ -194,8 +194,8 @@ class TestGroups(Tests):
         m, versions = self.members(3, {'g': [0, 1, 2]}), []
         self.concurrent(m, 4, lambda w, i: versions.append(
             w.extend({f'{i}.{k}': 'x' for k in range(3)}).version))
-        with mosaik.Agent() as agent:
-            words = mosaik.Map(m.bind(agent, 'g'), surface('words'))
+        with coalition.Agent() as agent:
+            words = coalition.Map(m.bind(agent, 'g'), surface('words'))
             words.wait(max(versions), PATIENCE)
             self.assertEqual(len(words), 12)
 
@@ -205,13 +205,13 @@ class TestGroups(Tests):
 
         def read(w, i):
             if i % 2:
-                seen.append(mosaik.lookup(w.bond, w.surface, 'k', timeout=PATIENCE))
+                seen.append(coalition.lookup(w.bond, w.surface, 'k', timeout=PATIENCE))
             else:
                 w.wait(0, PATIENCE)
                 seen.append(w['k'])
 
-        with mosaik.Agent() as agent:
-            written = mosaik.Map(m.bind(agent, 'g'), surface('words')).insert('k', 'thirty')
+        with coalition.Agent() as agent:
+            written = coalition.Map(m.bind(agent, 'g'), surface('words')).insert('k', 'thirty')
         # else a member that is behind may serve the state before, certified too
         until(lambda: all((s['certified_index'] or 0) >= written.version for i in range(3)
                           for s in m.component(i, 'g')['surfaces'] if s['name'] == 'words'),
@@ -264,8 +264,8 @@ class TestGroups(Tests):
     def test_catchup(self):
         """A member that was away reads all that was written, and what is written then."""
         m = self.members(3, {'g': [0, 1, 2]})
-        with mosaik.Agent() as agent:
-            words = mosaik.Map(m.bind(agent, 'g'), surface('words'))
+        with coalition.Agent() as agent:
+            words = coalition.Map(m.bind(agent, 'g'), surface('words'))
             words.insert('first', 'x')
             leader = until(lambda: m.leader(0, 'g'), 'a leader')
             away = next(i for i in range(3) if m.peers[i] != leader)
@@ -286,18 +286,18 @@ class TestTickets(Tests):
 
     def stream(self, tickets, acl=None, seconds=None):
         """A thread that produces one item a moment, and shows these tickets."""
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
-        shown = tickets(mosaik.peer_of(key))
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
+        shown = tickets(coalition.peer_of(key))
         told = {}
 
         def produce(agent):
-            producer = mosaik.Producer(agent, 'prices', codec.U64, acl=acl)
+            producer = coalition.Producer(agent, 'prices', codec.U64, acl=acl)
             for i in range(3):
                 producer.send(i)
 
         class Told(Thread):
             def run(self):
-                with mosaik.Agent(**self.options) as agent:
+                with coalition.Agent(**self.options) as agent:
                     self.make(agent)
                     self.ready.set()
                     while not self.over.is_set():
@@ -307,13 +307,13 @@ class TestTickets(Tests):
         del seconds
         thread = Told({'key': key, 'listen': address, 'tickets': shown}, produce).wait()
         self.addCleanup(thread.stop)
-        return mosaik.peer_of(key), address, told
+        return coalition.peer_of(key), address, told
 
     def consumer(self, of, tickets=lambda peer: [], acl=None):
-        key = mosaik.new_key()
-        agent = mosaik.Agent(key=key, tickets=tickets(mosaik.peer_of(key)))
+        key = coalition.new_key()
+        agent = coalition.Agent(key=key, tickets=tickets(coalition.peer_of(key)))
         self.addCleanup(agent.close)
-        return mosaik.Consumer(agent, 'prices', of[0], codec.U64, address=of[1], acl=acl)
+        return coalition.Consumer(agent, 'prices', of[0], codec.U64, address=of[1], acl=acl)
 
     def valid(self, peer):
         return [self.ticket(peer, 'prices')]
@@ -331,7 +331,7 @@ class TestTickets(Tests):
         good = self.consumer(self.stream(self.valid), acl=self.acl())
         self.assertEqual([good.next(PATIENCE).value for _ in range(3)], [0, 1, 2])
         for tickets, said in ((self.expired, 'expired'), (self.none, 'shows no')):
-            with self.assertRaisesRegex(mosaik.Refused, 'RequireJwt.*' + said):
+            with self.assertRaisesRegex(coalition.Refused, 'RequireJwt.*' + said):
                 self.consumer(self.stream(tickets), acl=self.acl()).next(PATIENCE)
 
     def test_stream_producer(self):
@@ -340,7 +340,7 @@ class TestTickets(Tests):
         good = self.consumer(of, self.valid)
         self.assertEqual([good.next(PATIENCE).value for _ in range(3)], [0, 1, 2])
         for tickets, said in ((self.expired, 'expired'), (self.none, 'shows no')):
-            with self.assertRaisesRegex(mosaik.Refused, 'RequireJwt.*' + said):
+            with self.assertRaisesRegex(coalition.Refused, 'RequireJwt.*' + said):
                 self.consumer(of, tickets).next(PATIENCE)
         until(lambda: of[2]['refused'] and of[2]['subscribed'] == 1, 'the refusals to be counted',
               lambda: good.agent.run(0.02))
@@ -352,9 +352,9 @@ class TestTickets(Tests):
             try:
                 self.assertEqual(consumer.next(PATIENCE).value, 0)
                 break
-            except mosaik.Refused:
+            except coalition.Refused:
                 self.assertLess(seconds, 27)
-        with self.assertRaisesRegex(mosaik.Refused, 'RequireJwt.*expired'):
+        with self.assertRaisesRegex(coalition.Refused, 'RequireJwt.*expired'):
             while True:
                 consumer.next(PATIENCE)
 
@@ -373,28 +373,28 @@ class TestTickets(Tests):
     def test_stream_consumer_multiple_validators(self):
         acl = self.acl('one', 'two')
         self.assertEqual(self.consumer(self.stream(self.both), acl=acl).next(PATIENCE).value, 0)
-        with self.assertRaisesRegex(mosaik.Refused, 'clause 1 RequireJwt'):
+        with self.assertRaisesRegex(coalition.Refused, 'clause 1 RequireJwt'):
             self.consumer(self.stream(lambda p: self.both(p)[:1]), acl=acl).next(PATIENCE)
 
     def test_stream_producer_multiple_validators(self):
         of = self.stream(self.none, acl=self.acl('one', 'two').readers())
         self.assertEqual(self.consumer(of, self.both).next(PATIENCE).value, 0)
-        with self.assertRaisesRegex(mosaik.Refused, 'clause 0 RequireJwt'):
+        with self.assertRaisesRegex(coalition.Refused, 'clause 0 RequireJwt'):
             self.consumer(of, lambda p: self.both(p)[1:]).next(PATIENCE)
 
     def test_hs256(self):
         """A shared secret is for a validator of one's own, never for an ACL, which is public."""
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             secret = b'mosaik.test.jwt.secret of 32 bytes at least'
-            token = mosaik.issue_jwt_secret(agent, 'HS256', secret, {
+            token = coalition.issue_jwt_secret(agent, 'HS256', secret, {
                 'iss': 'mosaik.test.jwt.issuer', 'sub': agent.peer, 'exp': int(time.time()) + 3600})
-            keys = mosaik.JwtKeys(agent).add('HS256', secret)
+            keys = coalition.JwtKeys(agent).add('HS256', secret)
             self.assertEqual(keys.judge(token, issuer='mosaik.test.jwt.issuer',
                                         peer=agent.peer)['sub'], agent.peer)
-            with self.assertRaises(mosaik.BadSignature):
-                mosaik.JwtKeys(agent).add('HS256', secret[::-1]).judge(token)
-            with self.assertRaises(mosaik.MosaikError):
-                mosaik.Acl().jwt('i', 'HS256', secret).check(agent)
+            with self.assertRaises(coalition.BadSignature):
+                coalition.JwtKeys(agent).add('HS256', secret[::-1]).judge(token)
+            with self.assertRaises(coalition.MosaikError):
+                coalition.Acl().jwt('i', 'HS256', secret).check(agent)
 
 
 del Tests

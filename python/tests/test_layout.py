@@ -5,9 +5,9 @@ import unittest
 from collections import namedtuple
 from dataclasses import make_dataclass
 
-import mosaik
-from mosaik import codec, type_of
-from mosaik.values import decode
+import coalition
+from coalition import codec, type_of
+from coalition.values import decode
 
 
 def plain(r):
@@ -44,7 +44,7 @@ def anything(r, depth, name=''):
 
 class Layouts(unittest.TestCase):
     def test_random_values_mean_the_same_to_the_library(self):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             for seed in range(500):
                 layout, value, printed = anything(random.Random(seed), 3, 'Top')
                 kind = type_of(layout)
@@ -84,4 +84,4 @@ class Layouts(unittest.TestCase):
     def test_texts_that_are_no_layout(self):
         for layout in ('', 'string', 'str>str', '{a:u8}', 'A{a: u8}', 'A{a:u8,a:u8}', '*' * 99 + 'u8'):
             self.assertRaises(ValueError, type_of, layout)
-        self.assertRaisesRegex(ValueError, 'K>V', mosaik.Surface.of_layout, 'map', 'm', 'str')
+        self.assertRaisesRegex(ValueError, 'K>V', coalition.Surface.of_layout, 'map', 'm', 'str')

@@ -4,8 +4,8 @@ import tempfile
 import unittest
 from unittest import mock
 
-from mosaik import _memory
-from mosaik._memory import Memory, events_of
+from coalition import _memory
+from coalition._memory import Memory, events_of
 
 KEPT = 4000
 

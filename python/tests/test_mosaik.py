@@ -13,14 +13,14 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), HERE]
 
-import mosaik  # noqa: E402
+import coalition  # noqa: E402
 from committee import NEVER, PATIENCE, Committee, Thread, free_port, surface, until  # noqa: E402
-from mosaik import when  # noqa: E402
+from coalition import when  # noqa: E402
 
 
 class Codec(unittest.TestCase):
     def test_values(self):
-        codec = mosaik.codec
+        codec = coalition.codec
         for kind, values in ((codec.U64, [0, 127, 128, 2**64 - 1]), (codec.STR, ['', 'ä']),
                              (codec.I64, [0, -1, 2**63 - 1, -2**63]), (codec.BOOL, [True, False]),
                              (codec.BYTES, [b'', b'\0' * 300]), (codec.F64, [0.5]),
@@ -34,50 +34,50 @@ class Codec(unittest.TestCase):
                 kind.decode(data)
 
     def test_ids(self):
-        self.assertEqual(mosaik.id_of('ab' * 32), 'ab' * 32)
-        self.assertEqual(len(mosaik.id_of('a text')), 64)
-        self.assertEqual(len(mosaik.peer_of(bytes(32))), 64)
+        self.assertEqual(coalition.id_of('ab' * 32), 'ab' * 32)
+        self.assertEqual(len(coalition.id_of('a text')), 64)
+        self.assertEqual(len(coalition.peer_of(bytes(32))), 64)
         with self.assertRaises(ValueError):
-            mosaik.peer_of(b'short')
-        with self.assertRaises(mosaik.MosaikError):
-            mosaik.Surface('tree', 'x', mosaik.codec.STR)
-        with self.assertRaises(mosaik.MosaikError):
-            mosaik.Surface('map', 'x', mosaik.codec.Type('nothing', bytes, bytes))
+            coalition.peer_of(b'short')
+        with self.assertRaises(coalition.MosaikError):
+            coalition.Surface('tree', 'x', coalition.codec.STR)
+        with self.assertRaises(coalition.MosaikError):
+            coalition.Surface('map', 'x', coalition.codec.Type('nothing', bytes, bytes))
 
 
 class Tokens(unittest.TestCase):
     def test_judge(self):
-        with mosaik.Agent() as agent:
-            key, secret = mosaik.new_key(), bytes(range(32))
+        with coalition.Agent() as agent:
+            key, secret = coalition.new_key(), bytes(range(32))
             claims = {'iss': 'me', 'aud': 'you', 'sub': 'ab' * 32, 'exp': 2000}
-            keys = mosaik.JwtKeys(agent).add('HS256', secret)
-            keys.add('EdDSA', bytes.fromhex(mosaik.peer_of(key)))
-            for token in (mosaik.issue_jwt_secret(agent, 'HS256', secret, claims),
-                          mosaik.issue_jwt(agent, key, claims)):
+            keys = coalition.JwtKeys(agent).add('HS256', secret)
+            keys.add('EdDSA', bytes.fromhex(coalition.peer_of(key)))
+            for token in (coalition.issue_jwt_secret(agent, 'HS256', secret, claims),
+                          coalition.issue_jwt(agent, key, claims)):
                 got = keys.judge(token, issuer='me', audience='you', peer='ab' * 32, at=1999)
                 self.assertEqual(got, claims)
-                with self.assertRaisesRegex(mosaik.Refused, 'expired'):
+                with self.assertRaisesRegex(coalition.Refused, 'expired'):
                     keys.judge(token, at=2000)
-                with self.assertRaisesRegex(mosaik.Refused, 'aud'):
+                with self.assertRaisesRegex(coalition.Refused, 'aud'):
                     keys.judge(token, audience='them', at=1)
-                with self.assertRaisesRegex(mosaik.Refused, 'any_audience'):
+                with self.assertRaisesRegex(coalition.Refused, 'any_audience'):
                     keys.judge(token, at=1)
                 self.assertEqual(keys.judge(token, any_audience=True, at=1), claims)
-                with self.assertRaises(mosaik.BadSignature):
+                with self.assertRaises(coalition.BadSignature):
                     keys.judge(token[:-2] + ('A' if token[-2] != 'A' else 'B') + 'A', at=1)
             jwk = {'kty': 'oct', 'k': 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA'}
             keys.add_jwk(jwk)
-            with self.assertRaises(mosaik.MosaikError):
+            with self.assertRaises(coalition.MosaikError):
                 keys.add_jwk({'kty': 'oct', 'k': 'AA'})
-            with self.assertRaises(mosaik.MosaikError):
-                mosaik.issue_jwt_secret(agent, 'none', secret, claims)
+            with self.assertRaises(coalition.MosaikError):
+                coalition.issue_jwt_secret(agent, 'none', secret, claims)
 
     def test_acl(self):
-        with mosaik.Agent() as agent:
-            acl = mosaik.Acl().peers(['cd' * 32, 'ab' * 32]).attestation(0).readers()
+        with coalition.Agent() as agent:
+            acl = coalition.Acl().peers(['cd' * 32, 'ab' * 32]).attestation(0).readers()
             self.assertEqual(len(acl.check(agent)['clauses']), 3)
-            with self.assertRaises(mosaik.MosaikError):
-                mosaik.Acl().jwt('x', 'HS256', bytes(32)).check(agent)
+            with self.assertRaises(coalition.MosaikError):
+                coalition.Acl().jwt('x', 'HS256', bytes(32)).check(agent)
 
 
 class Strange(unittest.TestCase):
@@ -87,21 +87,21 @@ class Strange(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             committee = Committee(folder, 'strange', n=1)
             try:
-                with mosaik.Agent() as agent:
+                with coalition.Agent() as agent:
                     bond = committee.bind(agent)
-                    wrong = mosaik.Map(bond, mosaik.Surface('map', 'words', mosaik.codec.U64,
-                                                            mosaik.codec.STR))
-                    with self.assertRaisesRegex(mosaik.NotFound,
+                    wrong = coalition.Map(bond, coalition.Surface('map', 'words', coalition.codec.U64,
+                                                            coalition.codec.STR))
+                    with self.assertRaisesRegex(coalition.NotFound,
                                                 '^no map "words" of these types: .*not one of this'):
                         wrong.insert('k', 1)  # nothing is written
-                    feed = mosaik.Feed(bond, mosaik.Surface('stream', 'words', mosaik.codec.STR))
-                    with self.assertRaisesRegex(mosaik.NotFound, 'not one of this component'):
+                    feed = coalition.Feed(bond, coalition.Surface('stream', 'words', coalition.codec.STR))
+                    with self.assertRaisesRegex(coalition.NotFound, 'not one of this component'):
                         feed.next(60)  # at once: the only member said so
-                    words = mosaik.Map(bond, surface('words'))
+                    words = coalition.Map(bond, surface('words'))
                     words.wait()
                     self.assertEqual(words.version, 0)
-                    with self.assertRaisesRegex(mosaik.NotFound, '"words": proven not to be there'):
-                        mosaik.lookup(bond, surface('words'), 'k')
+                    with self.assertRaisesRegex(coalition.NotFound, '"words": proven not to be there'):
+                        coalition.lookup(bond, surface('words'), 'k')
             finally:
                 committee.stop()
 
@@ -113,7 +113,7 @@ class Shelf(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory()
         cls.committee = Committee(cls.folder.name)
-        cls.agent = mosaik.Agent()
+        cls.agent = coalition.Agent()
         cls.bond = cls.committee.bind(cls.agent)
 
     @classmethod
@@ -129,27 +129,27 @@ class Shelf(unittest.TestCase):
         return c
 
     def test_map(self):
-        words = self.open(mosaik.Map, 'words')
+        words = self.open(coalition.Map, 'words')
         with self.assertRaises(ValueError):
-            mosaik.Set(self.bond, surface('words'))
+            coalition.Set(self.bond, surface('words'))
         words.wait(words.clear().version)
         written = words.insert('a', '1')
         self.assertTrue(written.changed)
-        self.assertEqual(words.insert('a', '1'), mosaik.Written(written.version, False))
+        self.assertEqual(words.insert('a', '1'), coalition.Written(written.version, False))
         words.wait(words.extend({'b': '2', 'c': '3'}).version)
         self.assertEqual(dict(words.items()), {'a': '1', 'b': '2', 'c': '3'})
         self.assertTrue('a' in words and 'z' not in words and len(words) == 3)
         words.compare_exchange('a', '1', '9')
         words.compare_exchange('d', None, '4')
-        with self.assertRaisesRegex(mosaik.Refused, 'another value'):
+        with self.assertRaisesRegex(coalition.Refused, 'another value'):
             words.compare_exchange('a', '1', '8')
         words.wait(words.compare_exchange('d', '4', None).version)
         self.assertEqual((words['a'], words.get('d')), ('9', None))
         with self.assertRaises(KeyError):
             words['d']
-        self.assertEqual(mosaik.lookup(self.bond, words.surface, 'b', timeout=PATIENCE), '2')
-        with self.assertRaises(mosaik.NotFound):
-            mosaik.lookup(self.bond, words.surface, 'nothing', timeout=PATIENCE)
+        self.assertEqual(coalition.lookup(self.bond, words.surface, 'b', timeout=PATIENCE), '2')
+        with self.assertRaises(coalition.NotFound):
+            coalition.lookup(self.bond, words.surface, 'nothing', timeout=PATIENCE)
         words.wait(words.remove('a', 'b', 'nothing').version)
         self.assertEqual(sorted(words), ['c'])
         words.wait(words.clear().version)
@@ -157,11 +157,11 @@ class Shelf(unittest.TestCase):
         self.assertEqual(len(words), 0)
 
     def test_vec(self):
-        jobs = self.open(mosaik.Vec, 'jobs')
+        jobs = self.open(coalition.Vec, 'jobs')
         jobs.push_back('b', 'c')
         jobs.push_front('a')
         jobs.insert(3, 'd')
-        with self.assertRaisesRegex(mosaik.Refused, 'past the end'):
+        with self.assertRaisesRegex(coalition.Refused, 'past the end'):
             jobs.insert(9, 'x')
         jobs.wait(jobs.swap(0, 3).version)
         self.assertEqual(list(jobs), ['d', 'b', 'c', 'a'])
@@ -177,23 +177,23 @@ class Shelf(unittest.TestCase):
         self.assertEqual(list(jobs), [])
 
     def test_set_cell_once(self):
-        names = self.open(mosaik.Set, 'names')
+        names = self.open(coalition.Set, 'names')
         names.add('x', 'y')
         self.assertFalse(names.add('x').changed)
         names.wait(names.remove('y', 'z').version)
         self.assertTrue('x' in names and 'y' not in names and names.issubset(names))
         self.assertEqual(list(names), ['x'])
-        self.assertEqual(mosaik.lookup(self.bond, names.surface, 'x', timeout=PATIENCE), 'x')
-        with self.assertRaises(mosaik.NotFound):
-            mosaik.lookup(self.bond, names.surface, 'y', timeout=PATIENCE)
-        leader = self.open(mosaik.Cell, 'leader')
+        self.assertEqual(coalition.lookup(self.bond, names.surface, 'x', timeout=PATIENCE), 'x')
+        with self.assertRaises(coalition.NotFound):
+            coalition.lookup(self.bond, names.surface, 'y', timeout=PATIENCE)
+        leader = self.open(coalition.Cell, 'leader')
         leader.write(7)
         leader.wait(leader.compare_exchange(7, 8).version)
         self.assertEqual(leader.get(), 8)
-        self.assertEqual(mosaik.lookup(self.bond, leader.surface, timeout=PATIENCE), 8)
-        with self.assertRaises(mosaik.Refused):
+        self.assertEqual(coalition.lookup(self.bond, leader.surface, timeout=PATIENCE), 8)
+        with self.assertRaises(coalition.Refused):
             leader.compare_exchange(None, 1)
-        genesis = self.open(mosaik.Once, 'genesis')
+        genesis = self.open(coalition.Once, 'genesis')
         self.assertIsNone(genesis.get())
         self.assertTrue(genesis.write(b'first').changed)
         self.assertFalse(genesis.write(b'second').changed)
@@ -202,7 +202,7 @@ class Shelf(unittest.TestCase):
             genesis.clear()
 
     def test_queue(self):
-        queue = self.open(mosaik.PriorityQueue, 'queue')
+        queue = self.open(coalition.PriorityQueue, 'queue')
         queue.insert(5, 7, 'five')
         queue.extend([(1, 1, 'one'), (9, 9, 'nine')])
         queue.wait(queue.insert(4, 4, 'four').version)  # the capacity is three: 1 goes
@@ -213,7 +213,7 @@ class Shelf(unittest.TestCase):
         queue.wait(queue.compare_exchange(4, 'four', None).version)
         self.assertEqual(list(queue), [(3, 9, 'NINE'), (5, 7, 'five')])
         self.assertEqual((queue.priority(9), queue.get(7), queue.priority(4)), (3, 'five', None))
-        self.assertEqual(mosaik.lookup(self.bond, queue.surface, 7, timeout=PATIENCE), 'five')
+        self.assertEqual(coalition.lookup(self.bond, queue.surface, 7, timeout=PATIENCE), 'five')
         queue.wait(queue.remove_range(end=5).version)
         self.assertTrue(7 in queue and 9 not in queue)
         queue.wait(queue.remove(7).version)
@@ -221,23 +221,23 @@ class Shelf(unittest.TestCase):
 
     def test_stream_and_conditions(self):
         events = surface('events')
-        feed = mosaik.Feed(self.bond, events)
+        feed = coalition.Feed(self.bond, events)
         self.addCleanup(feed.close)
-        with self.assertRaises(mosaik.MosaikError):
-            mosaik.Feed(self.bond, surface('words'))
+        with self.assertRaises(coalition.MosaikError):
+            coalition.Feed(self.bond, surface('words'))
         big = when.appended(feed, lambda v: v > 10)
         burst = when.window(feed, 300, 3, lambda v: v < 0)
-        mosaik.append(self.bond, events, 1, -1)
-        self.assertEqual(feed.next(PATIENCE), mosaik.Item(1, 1))
+        coalition.append(self.bond, events, 1, -1)
+        self.assertEqual(feed.next(PATIENCE), coalition.Item(1, 1))
         self.assertEqual(feed.next(PATIENCE).value, -1)
-        with self.assertRaisesRegex(mosaik.TimedOut, 'a matching item arrives'):
+        with self.assertRaisesRegex(coalition.TimedOut, 'a matching item arrives'):
             big.wait(0.2)
-        mosaik.append(self.bond, events, 11, -2, -3)
+        coalition.append(self.bond, events, 11, -2, -3)
         burst.wait(PATIENCE)
         self.assertIn('(3 did)', burst.explain())
         self.assertEqual([i.value for i in feed.items(1)], [11, -2, -3])
         feed.close()
-        with self.assertRaises(mosaik.Closed):
+        with self.assertRaises(coalition.Closed):
             big.wait(1)
         with self.assertRaises(ValueError):
             feed.next(1)
@@ -245,12 +245,12 @@ class Shelf(unittest.TestCase):
     def test_conditions_on_a_backlog(self):
         events = surface('backlog')
         for i in range(0, 1600, 50):
-            mosaik.append(self.bond, events, *range(i, i + 50))
-        with mosaik.Feed(self.bond, events) as feed:
+            coalition.append(self.bond, events, *range(i, i + 50))
+        with coalition.Feed(self.bond, events) as feed:
             self.assertEqual(feed.next(PATIENCE).value, 0)
             when.all(when.appended(feed, lambda v: v == 900), when.window(feed, 300, 3)).wait(PATIENCE)
             for _ in range(PATIENCE):  # those behind the 900th are on their way
-                with self.assertRaises(mosaik.TimedOut) as full:
+                with self.assertRaises(coalition.TimedOut) as full:
                     when.appended(feed, lambda v: v == 1599).wait(0.5)
                 if re.search('; 10[0-9][0-9] items', str(full.exception)):
                     break
@@ -263,45 +263,45 @@ class Shelf(unittest.TestCase):
             when.appended(feed, lambda v: v == 1599).wait(PATIENCE)
 
     def test_a_producer_that_is_not_there(self):
-        with mosaik.Consumer(self.agent, '07' * 32, 'aa' * 32, address='127.0.0.1:1') as consumer:
-            with self.assertRaisesRegex(mosaik.TimedOut, 'no connection to 127.0.0.1:1'):
+        with coalition.Consumer(self.agent, '07' * 32, 'aa' * 32, address='127.0.0.1:1') as consumer:
+            with self.assertRaisesRegex(coalition.TimedOut, 'no connection to 127.0.0.1:1'):
                 consumer.next(3)
 
     def test_what_a_filter_raises(self):
         events = surface('raises')
-        with mosaik.Feed(self.bond, events) as feed:
+        with coalition.Feed(self.bond, events) as feed:
             bad = when.all(when.bound(self.bond), when.appended(feed, lambda v: 1 // (v - 5) > 0))
-            mosaik.append(self.bond, events, 5)
+            coalition.append(self.bond, events, 5)
             with self.assertRaises(ZeroDivisionError):
                 bad.wait(NEVER)
-            mosaik.append(self.bond, events, 6)
+            coalition.append(self.bond, events, 6)
             bad.wait(PATIENCE)
             with self.assertRaises(ZeroDivisionError):
                 when.window(feed, 60, 1, lambda v: 1 // 0 > 0).wait(PATIENCE)
 
     def test_conditions_of_collections(self):
-        other = mosaik.Agent()
+        other = coalition.Agent()
         self.addCleanup(other.close)
-        words = mosaik.Map(self.committee.bind(other), surface('words'))
+        words = coalition.Map(self.committee.bind(other), surface('words'))
         ready = when.online(words) & when.bound(words.bond)
         ready.wait(PATIENCE)
         self.assertTrue(ready)
-        written = mosaik.Map(self.bond, surface('words')).insert('condition', str(time.time()))
+        written = coalition.Map(self.bond, surface('words')).insert('condition', str(time.time()))
         when.all(when.reaches(words, written.version), when.online(words)).wait(PATIENCE)
         self.assertIn('condition', words)
         self.assertFalse(~when.online(words))
         never = when.any(when.reaches(words, 10**9), when.tagged(other, 'no such id'))
-        with self.assertRaisesRegex(mosaik.TimedOut, 'reaches version 1000000000'):
+        with self.assertRaisesRegex(coalition.TimedOut, 'reaches version 1000000000'):
             never.wait(0.1)
 
 
 class Tags(unittest.TestCase):
     def test_tags_and_sync(self):
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
-        peer, over = mosaik.peer_of(key), threading.Event()
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
+        peer, over = coalition.peer_of(key), threading.Event()
 
         def serve():
-            with mosaik.Agent(key=key, listen=address, tags=['gpu']) as agent:
+            with coalition.Agent(key=key, listen=address, tags=['gpu']) as agent:
                 while not over.is_set():
                     agent.run(0.05)
 
@@ -309,46 +309,46 @@ class Tags(unittest.TestCase):
         thread.start()
         self.addCleanup(thread.join)
         self.addCleanup(over.set)
-        with mosaik.Agent(tags=['cpu']) as agent:
+        with coalition.Agent(tags=['cpu']) as agent:
             self.assertFalse(agent.tagged(peer, 'gpu'))
             agent.sync(f'{peer}@{address}', PATIENCE)
             when.tagged(agent, 'gpu').wait(PATIENCE)
             self.assertTrue(agent.tagged(peer, 'gpu'))
             self.assertFalse(agent.tagged(peer, 'cpu'))
             self.assertEqual(agent.peers, 1)
-            with self.assertRaisesRegex(mosaik.MosaikError, 'another peer answered'):
-                agent.sync(f'{mosaik.peer_of(mosaik.new_key())}@{address}', 5)
+            with self.assertRaisesRegex(coalition.MosaikError, 'another peer answered'):
+                agent.sync(f'{coalition.peer_of(coalition.new_key())}@{address}', 5)
 
 
 class Peers(unittest.TestCase):
     def stream(self, acl):
         """(a thread that produces "prices", its peer, its address)."""
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
 
         def produce(agent):
-            producer = mosaik.Producer(agent, 'prices', mosaik.codec.U64, acl=acl)
+            producer = coalition.Producer(agent, 'prices', coalition.codec.U64, acl=acl)
             for i in range(5):
                 producer.send(i)
 
         thread = Thread({'key': key, 'listen': address}, produce).wait()
         self.addCleanup(thread.stop)
-        return mosaik.peer_of(key), address
+        return coalition.peer_of(key), address
 
     def test_stream(self):
         peer, address = self.stream(None)
-        with mosaik.Agent() as agent:
-            consumer = mosaik.Consumer(agent, 'prices', peer, mosaik.codec.U64, address=address)
+        with coalition.Agent() as agent:
+            consumer = coalition.Consumer(agent, 'prices', peer, coalition.codec.U64, address=address)
             when.consuming(consumer).wait(PATIENCE)
             self.assertEqual([i.value for i in (consumer.next(PATIENCE) for _ in range(5))],
                              list(range(5)))
-            with self.assertRaises(mosaik.TimedOut):
+            with self.assertRaises(coalition.TimedOut):
                 consumer.next(0.1)
 
     def test_refusal_names_the_clause(self):
-        peer, address = self.stream(mosaik.Acl().peers(['ab' * 32]).readers())
-        with mosaik.Agent() as agent:
-            consumer = mosaik.Consumer(agent, 'prices', peer, mosaik.codec.U64, address=address)
-            with self.assertRaisesRegex(mosaik.Refused, 'clause 0 PeerList'):
+        peer, address = self.stream(coalition.Acl().peers(['ab' * 32]).readers())
+        with coalition.Agent() as agent:
+            consumer = coalition.Consumer(agent, 'prices', peer, coalition.codec.U64, address=address)
+            with self.assertRaisesRegex(coalition.Refused, 'clause 0 PeerList'):
                 consumer.next(PATIENCE)
             told = agent.status()['consumers'][0]
             self.assertEqual((told['subscribed'], told['refusals'] > 0), (False, True))
@@ -356,22 +356,22 @@ class Peers(unittest.TestCase):
 
     def test_status_of_a_producer(self):
         """Who is subscribed, who lags, and whom which clause refused."""
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
-        mine, done = mosaik.new_key(), threading.Event()
-        acl = mosaik.Acl().peers([mosaik.peer_of(mine)]).readers()
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
+        mine, done = coalition.new_key(), threading.Event()
+        acl = coalition.Acl().peers([coalition.peer_of(mine)]).readers()
 
         def consume(agent):
-            consumer = mosaik.Consumer(agent, 'prices', mosaik.peer_of(key), mosaik.codec.U64,
+            consumer = coalition.Consumer(agent, 'prices', coalition.peer_of(key), coalition.codec.U64,
                                        address=address)
-            with self.assertRaises(mosaik.Refused):
+            with self.assertRaises(coalition.Refused):
                 consumer.next(PATIENCE)
             done.set()
 
-        with mosaik.Agent(key=key, listen=address) as agent:
-            producer = mosaik.Producer(agent, 'prices', mosaik.codec.U64, acl=acl)
+        with coalition.Agent(key=key, listen=address) as agent:
+            producer = coalition.Producer(agent, 'prices', coalition.codec.U64, acl=acl)
             stranger = Thread({}, consume)
-            friend = Thread({'key': mine}, lambda a: mosaik.Consumer(
-                a, 'prices', mosaik.peer_of(key), mosaik.codec.U64, address=address))
+            friend = Thread({'key': mine}, lambda a: coalition.Consumer(
+                a, 'prices', coalition.peer_of(key), coalition.codec.U64, address=address))
             for thread in (stranger, friend):
                 self.addCleanup(thread.stop)
             when.subscribed(producer, 1).wait(PATIENCE)
@@ -383,22 +383,22 @@ class Peers(unittest.TestCase):
                   lambda: agent.run(0.02))
             told = agent.status()['producers'][0]
             self.assertEqual((told['sent'], told['subscribed'], told['online']), (1, 1, True))
-            self.assertEqual([s['peer'] for s in told['subscribers']], [mosaik.peer_of(mine)])
+            self.assertEqual([s['peer'] for s in told['subscribers']], [coalition.peer_of(mine)])
             self.assertEqual([(r['clause'], r['count'] > 0) for r in told['refused']], [(0, True)])
             self.assertIn('clause 0 PeerList', told['refused'][0]['reason'])
 
     def test_subscribed(self):
         address, seen = f'127.0.0.1:{free_port()}', []
-        key, stop = mosaik.new_key(), threading.Event()
+        key, stop = coalition.new_key(), threading.Event()
 
         def consume(agent):
-            consumer = mosaik.Consumer(agent, 'prices', mosaik.peer_of(key), mosaik.codec.U64,
+            consumer = coalition.Consumer(agent, 'prices', coalition.peer_of(key), coalition.codec.U64,
                                        address=address)
             seen.append(consumer.next(PATIENCE).value)
             stop.set()
 
-        with mosaik.Agent(key=key, listen=address) as agent:
-            producer = mosaik.Producer(agent, 'prices', mosaik.codec.U64)
+        with coalition.Agent(key=key, listen=address) as agent:
+            producer = coalition.Producer(agent, 'prices', coalition.codec.U64)
             thread = Thread({}, consume)
             self.addCleanup(thread.stop)
             when.subscribed(producer, 1).wait(PATIENCE)
@@ -412,22 +412,22 @@ class Peers(unittest.TestCase):
 class Admission(unittest.TestCase):
     def test_a_token_admits(self):
         """A component that wants a JWT: refused without, admitted with one."""
-        issuer, mine = mosaik.new_key(), mosaik.new_key()
-        acl = mosaik.Acl().jwt('the issuer', 'EdDSA', bytes.fromhex(mosaik.peer_of(issuer)))
+        issuer, mine = coalition.new_key(), coalition.new_key()
+        acl = coalition.Acl().jwt('the issuer', 'EdDSA', bytes.fromhex(coalition.peer_of(issuer)))
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         committee = Committee(folder.name, 'gated', acl, n=1)
         self.addCleanup(committee.stop)
-        with mosaik.Agent(key=mine) as agent:
-            token = mosaik.issue_jwt(agent, issuer, {
+        with coalition.Agent(key=mine) as agent:
+            token = coalition.issue_jwt(agent, issuer, {
                 'iss': 'the issuer', 'aud': committee.ids['stable_id'],
-                'sub': mosaik.peer_of(mine), 'exp': int(time.time()) + 3600})
-            ticket = mosaik.jwt_ticket(agent, token)
-            words = mosaik.Map(committee.bind(agent), surface('words'))
-            with self.assertRaisesRegex(mosaik.Refused, 'RequireJwt'):
+                'sub': coalition.peer_of(mine), 'exp': int(time.time()) + 3600})
+            ticket = coalition.jwt_ticket(agent, token)
+            words = coalition.Map(committee.bind(agent), surface('words'))
+            with self.assertRaisesRegex(coalition.Refused, 'RequireJwt'):
                 words.insert('a', '1')
-        with mosaik.Agent(key=mine, tickets=[ticket]) as agent:
-            words = mosaik.Map(committee.bind(agent), surface('words'))
+        with coalition.Agent(key=mine, tickets=[ticket]) as agent:
+            words = coalition.Map(committee.bind(agent), surface('words'))
             words.wait(words.insert('a', '1').version, PATIENCE)
             self.assertEqual(words['a'], '1')
             refused = agent.status()['bonds'][0]
@@ -437,43 +437,43 @@ class Admission(unittest.TestCase):
         """One member is down, the others refuse: told at once, not when the time is over."""
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        committee = Committee(folder.name, 'shut', mosaik.Acl().peers(['ab' * 32]).readers())
+        committee = Committee(folder.name, 'shut', coalition.Acl().peers(['ab' * 32]).readers())
         self.addCleanup(committee.stop)
         committee.threads.pop().stop()
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             bond = committee.bind(agent)
             words = surface('words')
-            for what in (lambda: mosaik.lookup(bond, words, 'k', timeout=NEVER),
-                         lambda: mosaik.Map(bond, words).wait(0, NEVER),
-                         lambda: mosaik.Map(bond, words, timeout=NEVER).insert('k', 'v'),
-                         lambda: mosaik.Feed(bond, surface('events')).next(NEVER)):
-                with self.assertRaisesRegex(mosaik.Refused, 'no majority: 2 members refused; .*PeerList'):
+            for what in (lambda: coalition.lookup(bond, words, 'k', timeout=NEVER),
+                         lambda: coalition.Map(bond, words).wait(0, NEVER),
+                         lambda: coalition.Map(bond, words, timeout=NEVER).insert('k', 'v'),
+                         lambda: coalition.Feed(bond, surface('events')).next(NEVER)):
+                with self.assertRaisesRegex(coalition.Refused, 'no majority: 2 members refused; .*PeerList'):
                     what()
 
     def test_tickets_are_renewed_in_place(self):
         """Readers and writers go on over the end of a ticket, and are let go when it is withdrawn."""
-        issuer, mine = mosaik.new_key(), mosaik.new_key()
-        acl = mosaik.Acl().jwt('the issuer', 'EdDSA',
-                               bytes.fromhex(mosaik.peer_of(issuer))).readers()
+        issuer, mine = coalition.new_key(), coalition.new_key()
+        acl = coalition.Acl().jwt('the issuer', 'EdDSA',
+                               bytes.fromhex(coalition.peer_of(issuer))).readers()
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         committee = Committee(folder.name, 'renewed', acl, n=1)
         self.addCleanup(committee.stop)
 
         def ticket(agent, seconds):
-            return mosaik.jwt_ticket(agent, mosaik.issue_jwt(agent, issuer, {
+            return coalition.jwt_ticket(agent, coalition.issue_jwt(agent, issuer, {
                 'iss': 'the issuer', 'aud': committee.ids['stable_id'],
-                'sub': mosaik.peer_of(mine), 'exp': int(time.time()) + seconds}))
+                'sub': coalition.peer_of(mine), 'exp': int(time.time()) + seconds}))
 
         def renewed_in_time(agent, bond, seconds):
             """What it follows with a ticket for so long, renewed by one for an hour, and the end of
             the first; None: it ended first."""
             first, ends = ticket(agent, seconds), int(time.time()) + seconds
             agent.renew([first])
-            followed = mosaik.Map(bond, surface('words'))  # one that was refused has ended
+            followed = coalition.Map(bond, surface('words'))  # one that was refused has ended
             try:
                 followed.wait(followed.insert('a', '1').version, PATIENCE)
-            except mosaik.Refused:
+            except coalition.Refused:
                 pass
             agent.renew([ticket(agent, 3600)])
             agent.run(0.1)
@@ -482,12 +482,12 @@ class Admission(unittest.TestCase):
             followed.close()
             return None
 
-        with mosaik.Agent(key=mine) as agent:
+        with coalition.Agent(key=mine) as agent:
             bond = committee.bind(agent)
-            words = mosaik.Map(bond, surface('words'))
-            with self.assertRaisesRegex(mosaik.Refused, 'shows no'):
+            words = coalition.Map(bond, surface('words'))
+            with self.assertRaisesRegex(coalition.Refused, 'shows no'):
                 words.insert('a', '0')
-            with self.assertRaisesRegex(mosaik.Malformed, 'ticket 0 is none'):
+            with self.assertRaisesRegex(coalition.Malformed, 'ticket 0 is none'):
                 agent.renew([b'no ticket'])
             for seconds in (5, 15, 45):  # a busy machine needs longer
                 there = renewed_in_time(agent, bond, seconds)
@@ -504,7 +504,7 @@ class Admission(unittest.TestCase):
             self.assertEqual(bond.said(), said, 'nobody ended anything in between')
             agent.renew([])
             (~when.online(followed)).wait(PATIENCE)
-            with self.assertRaisesRegex(mosaik.Refused, 'RequireJwt'):
+            with self.assertRaisesRegex(coalition.Refused, 'RequireJwt'):
                 followed.insert('a', '2')
 
     def test_a_subscription_over_the_end_of_a_ticket(self):
@@ -524,23 +524,23 @@ class Admission(unittest.TestCase):
     def over_the_end(self, seconds):
         """What the producer and the consumer say, and what came, when both renew tickets of so many
         seconds; None: they did not come to it in time."""
-        issuer, keys = mosaik.new_key(), (mosaik.new_key(), mosaik.new_key())
-        acl = mosaik.Acl().jwt('the issuer', 'EdDSA', bytes.fromhex(mosaik.peer_of(issuer)))
+        issuer, keys = coalition.new_key(), (coalition.new_key(), coalition.new_key())
+        acl = coalition.Acl().jwt('the issuer', 'EdDSA', bytes.fromhex(coalition.peer_of(issuer)))
         address, over, renewed = f'127.0.0.1:{free_port()}', threading.Event(), []
-        stable_id = mosaik.id_of('prices')
+        stable_id = coalition.id_of('prices')
 
         def ticket(agent, key, lasts):
-            return mosaik.jwt_ticket(agent, mosaik.issue_jwt(agent, issuer, {
-                'iss': 'the issuer', 'aud': stable_id, 'sub': mosaik.peer_of(key),
+            return coalition.jwt_ticket(agent, coalition.issue_jwt(agent, issuer, {
+                'iss': 'the issuer', 'aud': stable_id, 'sub': coalition.peer_of(key),
                 'exp': int(time.time()) + lasts}))
 
-        with mosaik.Agent() as maker:
+        with coalition.Agent() as maker:
             tickets = [[ticket(maker, key, s) for s in (seconds, 3600)] for key in keys]
         ends, states = int(time.time()) + seconds, []
 
         def produce(agent):
             agent.renew([tickets[0][0]])
-            producer = mosaik.Producer(agent, 'prices', mosaik.codec.U64, acl=acl.readers())
+            producer = coalition.Producer(agent, 'prices', coalition.codec.U64, acl=acl.readers())
             until(lambda: producer.subscribers == 1 or time.time() > ends + 1, 'a subscriber',
                   lambda: agent.run(0.02))
             agent.renew([tickets[0][1]])
@@ -554,12 +554,12 @@ class Admission(unittest.TestCase):
 
         thread = Thread({'key': keys[0], 'listen': address}, produce)
         try:
-            with mosaik.Agent(key=keys[1], tickets=[tickets[1][0]]) as agent:
-                consumer = mosaik.Consumer(agent, 'prices', mosaik.peer_of(keys[0]),
-                                           mosaik.codec.U64, address=address, acl=acl)
+            with coalition.Agent(key=keys[1], tickets=[tickets[1][0]]) as agent:
+                consumer = coalition.Consumer(agent, 'prices', coalition.peer_of(keys[0]),
+                                           coalition.codec.U64, address=address, acl=acl)
                 try:
                     got = [consumer.next(PATIENCE).value]
-                except mosaik.Refused:
+                except coalition.Refused:
                     return None
                 agent.renew([tickets[1][1]])
                 if max(renewed[0], time.time()) > ends - 1:

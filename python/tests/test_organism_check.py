@@ -270,7 +270,7 @@ class Layouts(Demo):
         self.check(*quick, 'run', env={**os.environ, 'COALITION_ACCEPT_LAYOUTS': '1'})
 
         self.define(SECOND % 'u8')  # one member alone cannot put it in force, so it may still change
-        with subprocess.Popen(['./demo.py', 'node', 'run/demo-1/node.toml'], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as node:
+        with subprocess.Popen(['./demo.py', 'host', 'start', '--unsupervised', 'run/demo-1/node.toml'], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as node:
             self.assertTrue(any('following' in line for line in node.stdout))
             node.terminate()
         self.define((SECOND % 'str').replace('-> u32', '-> i64'))

@@ -132,7 +132,7 @@ class Ranges(served.OnCommittee):
         listen, peer = f'127.0.0.1:{free_port()}', served.run('key', 'new', 'replica.key').split()[0]
         served.write('replica.toml', f'key = "replica.key"\nlisten = "{listen}"\ndir = "replica"\n'
                                      f'components = [{{ file = "{self.up.dir}/work.toml", replica = true }}]\n')
-        with subprocess.Popen([PROGRAM, 'node', 'replica.toml'], stderr=subprocess.DEVNULL, env=served.ENVIRONMENT) as replica:
+        with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', 'replica.toml'], stderr=subprocess.DEVNULL, env=served.ENVIRONMENT) as replica:
             try:
                 until(lambda: run('get', 'work.toml', '-m', 'paths', '--prefix', 'job/1', '--through', f'{peer}@{listen}',
                                   env=served.ENVIRONMENT).out == 'job/1\tJOB/1\njob/10\tJOB/10\n', 'the replica to answer')

@@ -3,13 +3,13 @@ import threading
 import unittest
 
 from committee import NEVER, PATIENCE
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 from rows_bed import Rows
 
 
 class TestCell(Rows):
-    shape = mosaik.Cell
+    shape = coalition.Cell
     types = {'n': (codec.U64, None), 's': (codec.STR, None)}
 
     def content(self, collection):
@@ -152,7 +152,7 @@ class TestCell(Rows):
 
 
 class TestOnce(Rows):
-    shape = mosaik.Once
+    shape = coalition.Once
     types = {name: (codec.STR if name == 'own' else codec.U64, None)
              for name in ('smoke', 'late', 'readers', 'writers', 'own', 'awaited', 'latewriter')}
 
@@ -195,8 +195,8 @@ class TestOnce(Rows):
         got, began = [], threading.Event()
 
         def blocked():
-            with mosaik.Agent() as agent:
-                reader = mosaik.Once(self.committee.bind(agent), self.surface('awaited'))
+            with coalition.Agent() as agent:
+                reader = coalition.Once(self.committee.bind(agent), self.surface('awaited'))
                 reader.wait(0, PATIENCE)
                 began.set()
                 got.append(reader.await_value(PATIENCE))

@@ -2,13 +2,13 @@
 import unittest
 
 from committee import PATIENCE
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 from rows_bed import Rows
 
 
 class TestMap(Rows):
-    shape = mosaik.Map
+    shape = coalition.Map
     types = {'n': (codec.U64, codec.U64), 's': (codec.STR, codec.STR)}
 
     def content(self, collection):
@@ -39,7 +39,7 @@ class TestMap(Rows):
                 copy.wait(0, PATIENCE)
                 return copy[1]
         reads = (lambda: w[1], lambda: dict(w.items())[1], from_a_new_copy,
-                 lambda: mosaik.lookup(other, self.surface('n'), 1, timeout=PATIENCE))
+                 lambda: coalition.lookup(other, self.surface('n'), 1, timeout=PATIENCE))
         for i in range(80):
             w.certified = i >= 40
             w.insert(1, i)
@@ -210,7 +210,7 @@ class TestMap(Rows):
 
 
 class TestSet(Rows):
-    shape = mosaik.Set
+    shape = coalition.Set
     types = {'n': (codec.U64, None), 's': (codec.STR, None)}
 
     def content(self, collection):

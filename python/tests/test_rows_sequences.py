@@ -2,13 +2,13 @@
 import unittest
 
 from committee import PATIENCE
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 from rows_bed import Rows
 
 
 class TestVec(Rows):
-    shape = mosaik.Vec
+    shape = coalition.Vec
     types = {'n': (codec.U64, None), 's': (codec.STR, None)}
 
     def content(self, collection):
@@ -137,7 +137,7 @@ class TestVec(Rows):
 
 
 class TestQueue(Rows):
-    shape = mosaik.PriorityQueue
+    shape = coalition.PriorityQueue
     types = {'n': (codec.U64, codec.U64), 's': (codec.STR, codec.STR),
              'two': (codec.U64, codec.U64), 'three': (codec.U64, codec.U64),
              'five': (codec.U64, codec.STR)}

@@ -2,8 +2,8 @@
 import unittest
 
 from committee import PATIENCE
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 from rows_bed import Rows
 
 
@@ -59,7 +59,7 @@ class Sync(Rows):
 
     def test_many_readers(self):
         written = self.fill(self.open(0), range(1000))
-        agents = [mosaik.Agent() for _ in range(5)]
+        agents = [coalition.Agent() for _ in range(5)]
         for agent in agents:
             self.addCleanup(agent.close)
         readers = [self.shape(self.committee.bind(a), self.surface('n')) for a in agents]
@@ -131,7 +131,7 @@ LARGE = 'x' * 10240
 
 
 class TestSyncMap(Sync):
-    shape = mosaik.Map
+    shape = coalition.Map
     types = {'n': (codec.U64, codec.U64), 'large': (codec.STR, codec.U64),
              's': (codec.STR, codec.STR)}
 
@@ -175,7 +175,7 @@ class TestSyncMap(Sync):
 
 
 class TestSyncSet(Sync):
-    shape = mosaik.Set
+    shape = coalition.Set
     types = {'n': (codec.U64, None), 'large': (codec.STR, None), 's': (codec.STR, None)}
 
     def content(self, collection):
@@ -212,7 +212,7 @@ class TestSyncSet(Sync):
 
 
 class TestSyncVec(Sync):
-    shape = mosaik.Vec
+    shape = coalition.Vec
     types = {'n': (codec.U64, None), 'large': (codec.STR, None)}
 
     def content(self, collection):
@@ -237,7 +237,7 @@ class TestSyncVec(Sync):
 
 
 class TestSyncQueue(Sync):
-    shape = mosaik.PriorityQueue
+    shape = coalition.PriorityQueue
     types = {'n': (codec.U64, codec.U64), 'large': (codec.STR, codec.U64)}
 
     def content(self, collection):

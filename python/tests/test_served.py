@@ -9,9 +9,9 @@ import tempfile
 import time
 import unittest
 
-import mosaik
+import coalition
 from committee import NEVER, PATIENCE, free_port, until
-from mosaik import reports
+from coalition import reports
 from program import PROGRAM, Up, run as run_program
 
 ENVIRONMENT = {k: v for k, v in os.environ.items() if k not in ('LD_PRELOAD', 'ASAN_OPTIONS')}
@@ -61,9 +61,9 @@ class OnCommittee(unittest.TestCase):
         cls.start()
 
     def setUp(self):
-        agent = mosaik.Agent()
+        agent = coalition.Agent()
         self.addCleanup(agent.close)
-        self.bond = agent.bind_file('work.toml', expect=mosaik.fingerprint('work.toml'))
+        self.bond = agent.bind_file('work.toml', expect=coalition.fingerprint('work.toml'))
 
     def open(self, name):
         return self.bond.open(name, PATIENCE)
@@ -73,7 +73,7 @@ class Served(OnCommittee):
     """The cases run in the order of their names."""
 
     def prove(self, name, key=None, **more):
-        return mosaik.prove(self.bond, name, key, timeout=PATIENCE, **more)
+        return coalition.prove(self.bond, name, key, timeout=PATIENCE, **more)
 
     def test_2_health(self):
         """Python and `status -v` name the same members; a short id is enough for --remove."""
@@ -100,7 +100,7 @@ class Served(OnCommittee):
         handshake = reports.handshake(old)
         self.assertEqual(handshake.page, pathlib.Path(handshake.name + '.html').read_text())
         self.assertIn('atlas.description', handshake.facts['missing'])
-        self.assertRaisesRegex(mosaik.MosaikError, 'give a coalition file', reports.diff, old, 'work.toml')
+        self.assertRaisesRegex(coalition.MosaikError, 'give a coalition file', reports.diff, old, 'work.toml')
         self.assertFalse(reports.health(self.bond.agent, old, 'atlas', timeout=0.1)['available'])
         run('deploy', old, '-c', 'atlas', '-k', 'reports.key', '-o', 'atlas.deployment')
         run('freeze', old)
@@ -123,9 +123,9 @@ class Served(OnCommittee):
 
     def test_2_other_commands_take_the_file(self):
         run('collection', 'write', 'work.toml', 'work', 'stream', 'events', 'append', '{"n": 7}', *WAIT)
-        self.assertIn('"n":7', run('stream', 'tail', 'coalition-work', 'work', 'events', '--oldest', '-n', '1', *WAIT))
+        self.assertIn('"n":7', run('get', 'coalition-work', '-c', 'work', '--stream', 'events', '--oldest', '-n', '1', *WAIT))
         self.assertEqual(self.open('events').next(PATIENCE).value, {'n': 7})
-        self.assertIn('"title"', run('map', 'list', 'coalition-work/work.toml', 'work', 'jobs', *WAIT))
+        self.assertIn('"title"', run('get', 'coalition-work/work.toml', '-c', 'work', '--map', 'jobs', *WAIT))
         self.assertEqual(run('bind', 'work.toml', *WAIT).count('read: admitted'), len(TABLES))
         run('handshake', 'coalition-work/work.toml')
         self.assertIn('events', pathlib.Path('work.html').read_text())
@@ -137,7 +137,6 @@ class Served(OnCommittee):
                             ('quote a value', 'put', 'work.toml', '-m', 'notes', 'k', 'two', 'words'),
                             ('kind = "organism"', 'up', write('a.toml', 'schema_version = 1\nname = "a"\n' + TABLES[0])),
                             ('`coalition collection txn`', 'txn'),
-                            ('--from takes', 'stream', 'tail', 'work.toml', 'work', 'events', '--from', '1'),
                             ('did you mean "surface"', 'up', write('d.toml', HEADING + '[[surfaces]]\n')),
                             ('unknown type "string"', 'up', write('e.toml', HEADING + TABLES[0].replace('str>', 'string>'))),
                             ('add [[surface]]', 'up', write('b.toml', HEADING + '[content]\ntype = "collections"\n')),
@@ -155,40 +154,40 @@ class Served(OnCommittee):
         for name, key, value, priority in (('next', 3, 'c', 2**64 - 1), ('next', 1, None, None),
                                            ('names', 'x' * 2000, 'x' * 2000, None), ('names', 'y', None, None),
                                            ('lead', None, 2**100, None)):
-            p = mosaik.check_proof(self.prove(name, key), 'coalition-work', surface=name, key=key)
+            p = coalition.check_proof(self.prove(name, key), 'coalition-work', surface=name, key=key)
             self.assertEqual((p.key, p.present, p.value, p.priority, p.version), (key, value is not None, value, priority, 1))
 
     def test_5_what_a_judge_refuses(self):
         self.open('notes')['k'] = 'v'
         proof = self.prove('notes', 'k', max_age=3600)
-        then = mosaik.check_proof(proof, 'coalition-work', max_age=3600).time_ms // 1000
-        self.assertEqual(mosaik.check_proof(proof.hex(), 'coalition-work').value, 'v')
-        self.assertEqual(mosaik.lookup(self.bond, 'notes', 'k', timeout=PATIENCE), 'v')
-        self.assertTrue(mosaik.Transaction(self.bond).then(self.open('events')).append({'n': 1}).commit(PATIENCE).succeeded)
+        then = coalition.check_proof(proof, 'coalition-work', max_age=3600).time_ms // 1000
+        self.assertEqual(coalition.check_proof(proof.hex(), 'coalition-work').value, 'v')
+        self.assertEqual(coalition.lookup(self.bond, 'notes', 'k', timeout=PATIENCE), 'v')
+        self.assertTrue(coalition.Transaction(self.bond).then(self.open('events')).append({'n': 1}).commit(PATIENCE).succeeded)
         for ask in (lambda: self.prove('notes', 'k'), lambda: run('get', 'work.toml', '-m', 'notes', 'k', '--proof=-', *WAIT)):
             began = time.time() * 1000
-            until(lambda: mosaik.check_proof(ask(), 'coalition-work').time_ms > began, 'a proof with a recent time')
+            until(lambda: coalition.check_proof(ask(), 'coalition-work').time_ms > began, 'a proof with a recent time')
         kept = pathlib.Path('coalition-work/work.toml').read_text()
-        strangers = HEADING + f'committee = ["{mosaik.peer_of(mosaik.new_key())}@127.0.0.1:1"]\n'
+        strangers = HEADING + f'committee = ["{coalition.peer_of(coalition.new_key())}@127.0.0.1:1"]\n'
         pathlib.Path('raw.proof').write_bytes(proof)
-        for error, text, asked in ((mosaik.Stale, kept, {'max_age': 5, 'now': then + 7}),
-                                   (mosaik.Refused, kept, {'key': 'j'}), (mosaik.Refused, kept, {'surface': 'jobs'}),
-                                   (mosaik.Refused, kept.replace('"work"', '"other"'), {}),
-                                   (mosaik.Refused, kept.replace('str>str', 'str>bytes'), {}),
-                                   (mosaik.BadSignature, strangers, {})):
-            self.assertRaises(error, mosaik.check_proof, proof, write('trust.toml', text), **asked)
+        for error, text, asked in ((coalition.Stale, kept, {'max_age': 5, 'now': then + 7}),
+                                   (coalition.Refused, kept, {'key': 'j'}), (coalition.Refused, kept, {'surface': 'jobs'}),
+                                   (coalition.Refused, kept.replace('"work"', '"other"'), {}),
+                                   (coalition.Refused, kept.replace('str>str', 'str>bytes'), {}),
+                                   (coalition.BadSignature, strangers, {})):
+            self.assertRaises(error, coalition.check_proof, proof, write('trust.toml', text), **asked)
             options = [f'--{dict(max_age="max-age", now="at").get(k, k)}={v}' for k, v in asked.items()]
             self.assertIn('refused', run('check', 'proof', 'raw.proof', '--trust', 'trust.toml', *options, status=1))
         self.assertIn('nobody is trusted', run('check', 'proof', 'raw.proof', '--trust', 'work.toml', status=2))
 
     def test_5_ctrl_c_ends_a_wait(self):
-        notes, feed = self.open('notes'), mosaik.Feed(self.bond, self.bond.surface('events'), from_newest=True)
+        notes, feed = self.open('notes'), coalition.Feed(self.bond, self.bond.surface('events'), from_newest=True)
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
-        for wait in (self.bond.agent.run, feed.next, lambda s: notes.wait(99, s), mosaik.when.reaches(notes, 99).wait):
+        for wait in (self.bond.agent.run, feed.next, lambda s: notes.wait(99, s), coalition.when.reaches(notes, 99).wait):
             with self.assertRaises(KeyboardInterrupt):
                 signal.setitimer(signal.ITIMER_REAL, 0.05)
                 wait(NEVER)
-        self.assertRaisesRegex(mosaik.TimedOut, 'after 250 ms', notes.wait, 99, 0.25)
+        self.assertRaisesRegex(coalition.TimedOut, 'after 250 ms', notes.wait, 99, 0.25)
 
     def test_5_an_event_counts_across_the_slices_of_a_wait(self):
         notes = self.open('notes')
@@ -199,7 +198,7 @@ class Served(OnCommittee):
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, write_between_slices))
         self.addCleanup(signal.setitimer, signal.ITIMER_REAL, 0)
         signal.setitimer(signal.ITIMER_REAL, 0.05)
-        mosaik.when.updated(notes).wait(PATIENCE)
+        coalition.when.updated(notes).wait(PATIENCE)
 
     def test_6_a_restart_keeps_the_data(self):
         self.open('notes')['kept'] = 'yes'
@@ -213,7 +212,7 @@ class Served(OnCommittee):
 
     def test_7_a_proof_after_a_roster_change_is_judged_offline(self):
         run('committee', 'work.toml', '-c', 'work', '--remove', self.peers[0], '--key', 'coalition-work/operator.key')
-        until(lambda: mosaik.check_proof(self.prove('notes', 'k'), 'coalition-work').epoch == 2, 'the next epoch')
+        until(lambda: coalition.check_proof(self.prove('notes', 'k'), 'coalition-work').epoch == 2, 'the next epoch')
         run('put', 'work.toml', '-m', 'notes', 'late', 'news', *WAIT)
         run('get', 'work.toml', '-m', 'notes', 'late', '--proof', 'late.proof', *WAIT)
         self.stop()
@@ -222,7 +221,7 @@ class Served(OnCommittee):
             trust = write('trust.toml', ''.join(line for line in lines if not line.startswith(unknown)))
             said = json.loads(run('check', 'proof', 'late.proof', '--trust', trust, '--json'))
             self.assertEqual((said['verdict'], said['key'], said['value'], said['epoch']), ('present', 'late', 'news', 2))
-            self.assertEqual(mosaik.check_proof(pathlib.Path('late.proof').read_bytes(), trust).version, said['version'])
+            self.assertEqual(coalition.check_proof(pathlib.Path('late.proof').read_bytes(), trust).version, said['version'])
 
     def test_7_retirement_is_said(self):
         write('gone.toml', self.heading.replace('work', 'gone') + TABLES[0])
@@ -248,7 +247,7 @@ class Served(OnCommittee):
         write('node.toml', f'key = "one.key"\nlisten = "{address}"\ndir = "one"\ncomponents = [{{ file = "one.toml" }}]\n')
         for options, said in (([], 'once with --found'), (['--found'], 'leading')):
             with open('node.log', 'w') as log:
-                node = subprocess.Popen([PROGRAM, 'node', 'node.toml', *options], stderr=log, env=ENVIRONMENT)
+                node = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', 'node.toml', *options], stderr=log, env=ENVIRONMENT)
             try:
                 until(lambda: said in pathlib.Path('node.log').read_text(), said)
                 if options:
@@ -260,38 +259,38 @@ class Served(OnCommittee):
                 node.wait(PATIENCE)
 
     def test_8_a_member_states_its_choices_and_keeps_a_journal(self):
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
-        own, events = f'{mosaik.peer_of(key)}@{address}', mosaik.Surface('stream', 'events', mosaik.codec.STR)
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
+        own, events = f'{coalition.peer_of(key)}@{address}', coalition.Surface('stream', 'events', coalition.codec.STR)
 
         def add(member, name, members=(own,), surfaces=(events,), **more):
-            ids = dict.fromkeys(('stable_id', 'deployment', 'content'), mosaik.id_of(name))
+            ids = dict.fromkeys(('stable_id', 'deployment', 'content'), coalition.id_of(name))
             member.add_component(name, members=members, surfaces=surfaces, **ids, **more)
 
         def recorded(member):
             return {c['component'] for c in member.status()['components'] if 'journal' in c}
 
-        with mosaik.Agent(key=key, dir='chosen', listen=address, components=True) as member:
-            three = [own, *(f'{mosaik.peer_of(mosaik.new_key())}@127.0.0.1:{free_port()}' for _ in range(2))]
-            self.assertRaisesRegex(mosaik.MosaikError, 'state trust', add, member, 'three', three)
-            self.assertRaisesRegex(mosaik.MosaikError, 'anybody could', add, member, 'far', [own, f'{"5a" * 32}@via-relay.invalid:1'])
+        with coalition.Agent(key=key, dir='chosen', listen=address, components=True) as member:
+            three = [own, *(f'{coalition.peer_of(coalition.new_key())}@127.0.0.1:{free_port()}' for _ in range(2))]
+            self.assertRaisesRegex(coalition.MosaikError, 'state trust', add, member, 'three', three)
+            self.assertRaisesRegex(coalition.MosaikError, 'anybody could', add, member, 'far', [own, f'{"5a" * 32}@via-relay.invalid:1'])
             add(member, 'new')
             add(member, 'earlier', journal=False)
             add(member, 'maps', surfaces=[self.bond.surface('notes')])
             self.assertEqual(recorded(member), {'new'})
             until(lambda: member.run(0.05) or all(c['applied'] for c in member.status()['components']), 'the first entries')
-        with mosaik.Agent(key=key, dir='chosen', listen=address, components=True) as member:
+        with coalition.Agent(key=key, dir='chosen', listen=address, components=True) as member:
             for name in 'new', 'earlier':
                 add(member, name, found=False)
             self.assertEqual(recorded(member), {'new'})
 
     def test_9_a_member_whose_disk_takes_no_more_raises(self):
-        key, address = mosaik.new_key(), f'127.0.0.1:{free_port()}'
-        ids = dict.fromkeys(('stable_id', 'deployment', 'content'), mosaik.id_of('full'))
+        key, address = coalition.new_key(), f'127.0.0.1:{free_port()}'
+        ids = dict.fromkeys(('stable_id', 'deployment', 'content'), coalition.id_of('full'))
         limits = resource.getrlimit(resource.RLIMIT_FSIZE)
-        with mosaik.Agent(key=key, dir='full', listen=address, components=True) as member:
+        with coalition.Agent(key=key, dir='full', listen=address, components=True) as member:
             member.add_component('full', members=[f'{member.peer}@{address}'], surfaces=[self.bond.surface('notes')], **ids)
             resource.setrlimit(resource.RLIMIT_FSIZE, (0, limits[1]))
             try:
-                self.assertRaisesRegex(mosaik.MosaikError, 'this member has stopped', member.run, PATIENCE)
+                self.assertRaisesRegex(coalition.MosaikError, 'this member has stopped', member.run, PATIENCE)
             finally:
                 resource.setrlimit(resource.RLIMIT_FSIZE, limits)

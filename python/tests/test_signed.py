@@ -2,7 +2,7 @@
 import pathlib
 import re
 
-import mosaik
+import coalition
 import test_transactions
 from committee import PATIENCE
 from test_served import HEADING, WAIT, run, write
@@ -15,7 +15,7 @@ class Signed(test_transactions.Transactions):
         where = ('work.toml', '--map', 'notes', *WAIT)
         for value in 'one', 'two':
             run('put', *where, 'fresh', value)
-            self.assertEqual(mosaik.lookup(self.bond.wait(PATIENCE), 'notes', 'fresh', linear=True, timeout=PATIENCE),
+            self.assertEqual(coalition.lookup(self.bond.wait(PATIENCE), 'notes', 'fresh', linear=True, timeout=PATIENCE),
                              value)
             self.notes['fresh'] = value.upper()
             self.assertEqual(run('get', *where, 'fresh'), value.upper() + '\n')

@@ -10,24 +10,24 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), HERE]
 
-import mosaik  # noqa: E402
+import coalition  # noqa: E402
 from committee import PATIENCE, Committee, Thread, free_port  # noqa: E402
-from mosaik import codec, when  # noqa: E402
+from coalition import codec, when  # noqa: E402
 
 # Reads a stream from where the file `cursor` says, prints a line an item and then moves the file.
 READER = '''
 import json, os, sys
 sys.path.insert(0, sys.argv[1])
-import mosaik
-from mosaik import codec
+import coalition
+from coalition import codec
 given = json.loads(sys.argv[2])
 after = open(given['cursor']).read() if os.path.exists(given['cursor']) else None
-with mosaik.Agent() as agent:
+with coalition.Agent() as agent:
     if 'ids' in given:
         bond = agent.bind('shelf', **given['ids']).wait(60)
-        source = mosaik.Feed(bond, mosaik.Surface('stream', given['name'], codec.U64), after=after)
+        source = coalition.Feed(bond, coalition.Surface('stream', given['name'], codec.U64), after=after)
     else:
-        source = mosaik.Consumer(agent, given['name'], given['peer'], codec.U64,
+        source = coalition.Consumer(agent, given['name'], given['peer'], codec.U64,
                                  address=given['address'], after=after)
     for _ in range(given['count']):
         item = source.next(60)
@@ -78,7 +78,7 @@ class Source(Thread):
 
     def open(self, agent):
         kind = codec.BYTES if self.size else codec.U64
-        self.producer = mosaik.Producer(agent, 'numbers', kind, **self.given)
+        self.producer = coalition.Producer(agent, 'numbers', kind, **self.given)
         run = agent.run
 
         def more(seconds):
@@ -110,8 +110,8 @@ class Streams(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory()
         self.addCleanup(self.folder.cleanup)
-        self.key, self.port = mosaik.new_key(), free_port()
-        self.peer, self.address = mosaik.peer_of(self.key), f'127.0.0.1:{self.port}'
+        self.key, self.port = coalition.new_key(), free_port()
+        self.peer, self.address = coalition.peer_of(self.key), f'127.0.0.1:{self.port}'
 
     def source(self, **options):
         source = Source(self.key, self.port, **options).wait()
@@ -127,7 +127,7 @@ class Streams(unittest.TestCase):
             reader.end(kill)
 
     def consumer(self, agent, kind=codec.U64, **options):
-        return mosaik.Consumer(agent, 'numbers', self.peer, kind, address=self.address, **options)
+        return coalition.Consumer(agent, 'numbers', self.peer, kind, address=self.address, **options)
 
     def test_another_process_misses_nothing(self):
         source = self.source()
@@ -148,7 +148,7 @@ class Streams(unittest.TestCase):
         source = self.source(retain_seconds=0.2)
         source.send(3)
         source.until(lambda told: told['retained_items'] == 0)
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             consumer = self.consumer(agent)
             when.consuming(consumer).wait(PATIENCE)
             source.send(1)  # which may be too old before it is on its way
@@ -169,7 +169,7 @@ class Streams(unittest.TestCase):
     def test_where_it_begins(self):
         source = self.source()
         source.send(3)
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             consumer = self.consumer(agent, from_newest=True)
             self.assertIsNone(consumer.cursor)
             when.consuming(consumer).wait(PATIENCE)
@@ -177,15 +177,15 @@ class Streams(unittest.TestCase):
             consumer.close()
             source.send(2)
             consumer = self.consumer(agent, after=begin)
-            self.assertEqual(consumer.next(PATIENCE), mosaik.Item(4, 3))
-            self.assertEqual(consumer.next(PATIENCE), mosaik.Item(5, 4))
+            self.assertEqual(consumer.next(PATIENCE), coalition.Item(4, 3))
+            self.assertEqual(consumer.next(PATIENCE), coalition.Item(5, 4))
             self.assertEqual(consumer.status()['items'] - consumer.status()['lost'], 2)
 
     def test_a_cursor_is_of_what_was_taken(self):
         """What waits in the consumer is not passed over."""
         source = self.source()
         source.send(500)
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             consumer = self.consumer(agent)
             self.assertEqual(consumer.next(PATIENCE).number, 1)
             while consumer.status()['items'] < 500:
@@ -195,15 +195,15 @@ class Streams(unittest.TestCase):
             self.assertEqual(self.consumer(agent, after=cursor).next(PATIENCE).number, 2)
 
     def test_what_is_no_cursor(self):
-        with mosaik.Agent() as agent:
-            stream = f'stream:{mosaik.id_of("numbers")}:{self.peer}:7:3'
+        with coalition.Agent() as agent:
+            stream = f'stream:{coalition.id_of("numbers")}:{self.peer}:7:3'
             self.consumer(agent, after=stream).close()
             for bad in ('', 'stream', stream + ':', stream[:-1], stream + 'x', stream + ':1',
                         stream.replace(':7:', ':0:'), stream.replace('stream', 'feed'),
                         stream + '0' * 64, stream.replace(':7:', f':{2**64}:')):
-                with self.assertRaisesRegex(mosaik.Malformed, 'after: this is not a cursor'):
+                with self.assertRaisesRegex(coalition.Malformed, 'after: this is not a cursor'):
                     self.consumer(agent, after=bad)
-            with self.assertRaisesRegex(mosaik.MosaikError, 'after: the cursor is for another'):
+            with self.assertRaisesRegex(coalition.MosaikError, 'after: the cursor is for another'):
                 self.consumer(agent, after=stream.replace(self.peer, 'ab' * 32))
             with self.assertRaises(TypeError):
                 self.consumer(agent, after=7)
@@ -211,7 +211,7 @@ class Streams(unittest.TestCase):
     def slow(self, policy):
         """Sends more than fits while one does not read; the status in the end."""
         source = self.source(size=65536, retain_bytes=1 << 20, slow=policy)
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             consumer = self.consumer(agent, codec.BYTES)
             source.until(lambda told: told['subscribed'] == 0)
             when.consuming(consumer).wait(PATIENCE)
@@ -237,12 +237,12 @@ class Streams(unittest.TestCase):
         self.assertEqual((told['closed_slow'], told['dropped'] > 0), (0, True))
 
     def test_limits_of_a_producer(self):
-        with mosaik.Agent(key=self.key, listen=self.address) as agent:
+        with coalition.Agent(key=self.key, listen=self.address) as agent:
             for name, value in (('retain_bytes', 1000), ('retain_bytes', 2**32), ('retain_items', -1),
                                 ('slow', 'wait'), ('slow', '')):
-                with self.assertRaisesRegex((ValueError, mosaik.MosaikError), f'{name}: '):
-                    mosaik.Producer(agent, 'numbers', **{name: value})
-            producer = mosaik.Producer(agent, 'numbers', codec.U64, subscribers_max=2, online_at=2)
+                with self.assertRaisesRegex((ValueError, coalition.MosaikError), f'{name}: '):
+                    coalition.Producer(agent, 'numbers', **{name: value})
+            producer = coalition.Producer(agent, 'numbers', codec.U64, subscribers_max=2, online_at=2)
             self.assertFalse(producer.online)
             others = [Thread({}, self.consumer) for _ in range(3)]
             for other in others:
@@ -266,11 +266,11 @@ class Streams(unittest.TestCase):
             while not over.is_set():
                 try:
                     consumer.next(0.5)
-                except mosaik.MosaikError:  # none came: they are on their way, or the producer went
+                except coalition.MosaikError:  # none came: they are on their way, or the producer went
                     pass
 
-        with mosaik.Agent(key=self.key, listen=self.address) as agent:
-            producer = mosaik.Producer(agent, 'numbers', codec.BYTES)
+        with coalition.Agent(key=self.key, listen=self.address) as agent:
+            producer = coalition.Producer(agent, 'numbers', codec.BYTES)
             reader = Thread({}, stay)
             self.addCleanup(reader.stop)
             self.addCleanup(over.set)
@@ -278,7 +278,7 @@ class Streams(unittest.TestCase):
             when.subscribed(producer).wait(PATIENCE)
             for _ in range(100):
                 producer.send(bytes(100000))
-            with self.assertRaisesRegex(mosaik.TimedOut, r'a subscriber is \d+ items behind'):
+            with self.assertRaisesRegex(coalition.TimedOut, r'a subscriber is \d+ items behind'):
                 producer.wait_within(10, 0.3)
             source_end.set()
             producer.wait_within(10, PATIENCE)
@@ -288,10 +288,10 @@ class Feeds(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory()
-        cls.surfaces = [mosaik.Surface('stream', 'kept', codec.U64),
-                        mosaik.Surface('stream', 'short', codec.U64, retain_commits=5)]
+        cls.surfaces = [coalition.Surface('stream', 'kept', codec.U64),
+                        coalition.Surface('stream', 'short', codec.U64, retain_commits=5)]
         cls.committee = Committee(cls.folder.name, n=1, surfaces=cls.surfaces)
-        cls.agent = mosaik.Agent()
+        cls.agent = coalition.Agent()
         cls.bond = cls.committee.bind(cls.agent)
 
     @classmethod
@@ -310,18 +310,18 @@ class Feeds(unittest.TestCase):
 
     def test_another_process_misses_nothing(self):
         kept = self.surfaces[0]
-        mosaik.append(self.bond, kept, *range(20))
+        coalition.append(self.bond, kept, *range(20))
         self.assertEqual(self.read('kept', 12, kill=True), [[n + 1, n, 0, False] for n in range(12)])
         for n in range(20, 1520, 50):
-            mosaik.append(self.bond, kept, *range(n, n + 50))
+            coalition.append(self.bond, kept, *range(n, n + 50))
         self.assertEqual(self.read('kept', 1500), [[n + 1, n, 0, False] for n in range(12, 1512)])
         self.assertEqual(self.read('kept', 8), [[n + 1, n, 0, False] for n in range(1512, 1520)])
 
     def test_what_is_not_retained_is_told(self):
         short = self.surfaces[1]
-        mosaik.append(self.bond, short, *range(4))
+        coalition.append(self.bond, short, *range(4))
         self.assertEqual([line[1] for line in self.read('short', 3)], [0, 1, 2])
-        mosaik.append(self.bond, short, *range(4, 24))
+        coalition.append(self.bond, short, *range(4, 24))
         first, second = self.read('short', 2)
         self.assertGreater(first[2], 0)
         self.assertEqual(first[0], 3 + first[2] + 1)
@@ -329,28 +329,28 @@ class Feeds(unittest.TestCase):
 
     def test_cursors(self):
         kept, short = self.surfaces
-        with mosaik.Feed(self.bond, kept, from_newest=True) as feed:
+        with coalition.Feed(self.bond, kept, from_newest=True) as feed:
             while feed.cursor is None:
                 self.agent.run(0.02)
             begin = feed.cursor
-        version = mosaik.append(self.bond, kept, 7).version
-        with mosaik.Feed(self.bond, kept, after=begin) as feed:
-            self.assertEqual(feed.next(PATIENCE), mosaik.Item(version, 7))
+        version = coalition.append(self.bond, kept, 7).version
+        with coalition.Feed(self.bond, kept, after=begin) as feed:
+            self.assertEqual(feed.next(PATIENCE), coalition.Item(version, 7))
             self.assertNotEqual(feed.cursor, begin)
         elsewhere = begin.split(':')
         elsewhere[2] = 'ab' * 32
-        with mosaik.Feed(self.bond, kept, after=':'.join(elsewhere)) as feed:
+        with coalition.Feed(self.bond, kept, after=':'.join(elsewhere)) as feed:
             first = feed.next(PATIENCE)
             self.assertEqual((first.number, first.restarted), (1, True))
             self.assertFalse(feed.next(PATIENCE).restarted)
-        with self.assertRaisesRegex(mosaik.MosaikError, 'for another surface'):
-            mosaik.Feed(self.bond, short, after=begin)
+        with self.assertRaisesRegex(coalition.MosaikError, 'for another surface'):
+            coalition.Feed(self.bond, short, after=begin)
         for bad in ('', begin[:-1], begin + '0', begin.replace('feed', 'stream')):
-            with self.assertRaisesRegex(mosaik.Malformed, 'not a cursor of a feed'):
-                mosaik.Feed(self.bond, kept, after=bad)
+            with self.assertRaisesRegex(coalition.Malformed, 'not a cursor of a feed'):
+                coalition.Feed(self.bond, kept, after=bad)
 
     def test_retention_of_a_component(self):
-        with self.assertRaisesRegex(mosaik.Malformed, 'parsec'):
+        with self.assertRaisesRegex(coalition.Malformed, 'parsec'):
             Committee(self.folder.name, 'far', n=1, surfaces=self.surfaces, retention='7 parsecs')
         members = Committee(self.folder.name, 'near', n=1, surfaces=self.surfaces,
                             retention='9 commits, 2h')

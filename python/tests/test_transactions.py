@@ -4,9 +4,9 @@ import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-import mosaik
+import coalition
 from committee import PATIENCE
-from mosaik import Entry, Lease, Lock, Transaction, read
+from coalition import Entry, Lease, Lock, Transaction, read
 from test_served import ENVIRONMENT, JOB, PROGRAM, WAIT, OnCommittee, run
 
 WHERE = ('work.toml', 'work', *WAIT)
@@ -46,13 +46,13 @@ class Transactions(OnCommittee):
              .otherwise(jobs).get(1).otherwise(notes).get('none'))
         first, second = t.commit(PATIENCE), t.commit(PATIENCE)
         self.assertEqual((bool(first), [s.changed for s in first.steps]), (True, [True] * 4))
-        self.assertEqual(second, mosaik.Result(False, (Entry(JOB, first.steps[1].version, 0), Entry(None, 0, 0))))
+        self.assertEqual(second, coalition.Result(False, (Entry(JOB, first.steps[1].version, 0), Entry(None, 0, 0))))
         seen = read(notes, 'a')
         version = notes.insert('beside', 'x').version
         t = (Transaction(self.bond).if_version(notes, 'a', '==', seen.version).if_value(notes, 'a', '!=', 'two')
              .if_surface_version(notes, '>=', version).if_present(names, 'a')
              .then(notes).remove('a').then(jobs).compare_exchange(1, None, JOB))
-        self.assertRaisesRegex(mosaik.Refused, 'another value', t.commit, PATIENCE)
+        self.assertRaisesRegex(coalition.Refused, 'another value', t.commit, PATIENCE)
         self.assertEqual(read(notes, 'a'), seen)
         self.assertRaisesRegex(AttributeError, 'a map has no step', getattr, t.then(notes), 'push_back')
         self.assertRaisesRegex(ValueError, 'none of', t.if_count, notes, '=<', 1)
@@ -70,8 +70,8 @@ class Transactions(OnCommittee):
             self.assertTrue(held.held and 0 < info.remaining <= LONG)
         self.assertFalse(held.held or read(self.notes, 'goes') or read(names, 'goes') or read(lead) or read(queue, 2))
         self.assertTrue(read(self.notes, 'stays'))
-        self.assertRaisesRegex(mosaik.NotFound, 'was revoked', self.notes.insert, 'late', '1', lease=held)
-        self.assertRaisesRegex(mosaik.Refused, '1 second', Lease, self.bond, 0.5, timeout=PATIENCE)
+        self.assertRaisesRegex(coalition.NotFound, 'was revoked', self.notes.insert, 'late', '1', lease=held)
+        self.assertRaisesRegex(coalition.Refused, '1 second', Lease, self.bond, 0.5, timeout=PATIENCE)
 
     def test_a_lease_lives_while_the_program_does_something_else(self):
         """It outlives a later lease of the same ttl, though this thread leaves the library alone."""
@@ -85,7 +85,7 @@ class Transactions(OnCommittee):
 
     def test_a_lock_has_one_holder_at_a_time(self):
         def count(_):
-            with mosaik.Agent() as agent:
+            with coalition.Agent() as agent:
                 notes, seen = agent.bind_file('work.toml').open('notes', PATIENCE), []
                 for _ in range(3):
                     with Lock(notes, 'mutex', ttl=LONG, timeout=PATIENCE) as mutex:
@@ -133,7 +133,7 @@ class Transactions(OnCommittee):
         run('key', 'new', 'holder.key')
         granted = lease('grant', '1h', '--key', 'holder.key').strip()
         run('put', 'work.toml', '--map', 'notes', 'leased', '1', '--lease', granted, *WAIT)
-        self.assertRaisesRegex(mosaik.Refused, 'its holder', Lease, self.bond, id=int(granted), timeout=PATIENCE)
+        self.assertRaisesRegex(coalition.Refused, 'its holder', Lease, self.bond, id=int(granted), timeout=PATIENCE)
         keeper, line = self.spawn('collection', 'lease', 'keep-alive', *WHERE, granted, '--key', 'holder.key')
         self.assertIn('3600.0 of 3600.0 s left, 1 entry', line)
         keeper.terminate()
@@ -152,13 +152,13 @@ class Transactions(OnCommittee):
         self.assertGreater(int(token), json.loads(line)['token'])
         self.assertEqual(holder.wait(PATIENCE), 0)
         holder, line = self.spawn(*lock('job', '--ttl', '10', '--', 'sh', '-c', 'echo $COALITION_LEASE; exec sleep 999'))
-        mosaik.revoke_lease(self.bond, int(line), PATIENCE)
+        coalition.revoke_lease(self.bond, int(line), PATIENCE)
         self.assertIn('the lock is lost', holder.communicate(timeout=PATIENCE)[0])
 
     def test_command_words_stay_what_they_are(self):
         run('collection', 'write', *WHERE, 'map', 'notes', 'put', '-1', '-.5', '-2', 'x' * 65537)
         version = self.notes.insert('-3', 'a\0b').version
-        entries = json.loads(run('collection', 'list', *WHERE, 'map', 'notes', '--reaches', str(version), '--json'))
+        entries = json.loads(run('get', 'work.toml', '--map', 'notes', *WAIT, '--reaches', str(version), '--json'))
         for key, value in ('-1', '-.5'), ('-2', 'x' * 65537), ('-3', 'a\0b'):
             self.assertTrue({'key': key, 'value': value} in entries['entries'], key)
-        self.assertIn(mosaik.id_of('-5'), run('id', '-5'))
+        self.assertIn(coalition.id_of('-5'), run('id', '-5'))

@@ -5,8 +5,8 @@ import inspect
 import typing
 import unittest
 
-import mosaik
-from mosaik import codec, when
+import coalition
+from coalition import codec, when
 
 PEER = 'ab' * 32
 
@@ -17,7 +17,7 @@ class Wrong:
 
 def public():
     """(name, function) of all that the package shows, methods too."""
-    modules = [mosaik, mosaik.when, mosaik.admission]
+    modules = [coalition, coalition.when, coalition.admission]
     for name, thing in sorted({n: getattr(m, n) for m in modules for n in m.__all__}.items()):
         if inspect.isclass(thing):
             own = [c for c in thing.__mro__ if c.__module__.startswith('coalition')]
@@ -32,7 +32,7 @@ def public():
 
 def judged(function):
     """Its arguments that have a type."""
-    names = {**vars(mosaik), **inspect.unwrap(function).__globals__}
+    names = {**vars(coalition), **inspect.unwrap(function).__globals__}
     hints = typing.get_type_hints(inspect.unwrap(function), names)
     return [p for p in inspect.signature(function).parameters.values()
             if hints.get(p.name, typing.Any) is not typing.Any]
@@ -70,38 +70,38 @@ class Types(unittest.TestCase):
         self.assertGreater(seen, 80)
 
     def test_what_is_said(self):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             self.raises('run(): seconds: expected float, got str', agent.run, '1')
             self.raises('run(): seconds: expected float, got bool', agent.run, True)
             self.raises('tag(): tags[1]: expected str, got int', agent.tag, 'a', 2)
-            self.raises('Surface(): value: expected Type, got str', mosaik.Surface, 'map', 'x', 'str')
-            self.raises('Surface(): key: expected Type or None, got str', mosaik.Surface, 'map', 'x',
+            self.raises('Surface(): value: expected Type, got str', coalition.Surface, 'map', 'x', 'str')
+            self.raises('Surface(): key: expected Type or None, got str', coalition.Surface, 'map', 'x',
                         codec.STR, 'str')
             self.raises('bind_file(): path: expected str or PathLike, got None',
                         agent.bind_file, None, 'atlas')
             self.raises('add_component(): surfaces[0]: expected Surface, got str',
                         agent.add_component, 'x', stable_id=PEER, deployment=PEER, content=PEER,
                         members=[], surfaces=(s for s in ['x']))
-        self.raises('Agent(): key: expected bytes or None, got str', mosaik.Agent, key='ab' * 32)
-        self.raises('Agent(): hints: expected a sequence of str, got str', mosaik.Agent,
+        self.raises('Agent(): key: expected bytes or None, got str', coalition.Agent, key='ab' * 32)
+        self.raises('Agent(): hints: expected a sequence of str, got str', coalition.Agent,
                     hints=f'{PEER}@127.0.0.1:1')
-        self.raises('Agent(): hints[0]: expected str, got bytes', mosaik.Agent, hints=[b'x'])
-        self.raises('Agent(): tickets: expected a sequence of bytes, got bytes', mosaik.Agent,
+        self.raises('Agent(): hints[0]: expected str, got bytes', coalition.Agent, hints=[b'x'])
+        self.raises('Agent(): tickets: expected a sequence of bytes, got bytes', coalition.Agent,
                     tickets=b'ticket')
-        self.raises('peers(): peers[0]: expected str, got int', mosaik.Acl().peers, [1])
-        self.raises('id_of(): name: expected str, got int', mosaik.id_of, 7)
+        self.raises('peers(): peers[0]: expected str, got int', coalition.Acl().peers, [1])
+        self.raises('id_of(): name: expected str, got int', coalition.id_of, 7)
 
     def test_values(self):
         """Of a key and a value the surface is named, whatever the call; nothing was sent."""
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             bond = agent.bind('x', stable_id=PEER, deployment=PEER, content=PEER,
                               members=[f'{PEER}@127.0.0.1:9'])
-            words = mosaik.Map(bond, mosaik.Surface('map', 'words', codec.STR, codec.U64))
-            jobs = mosaik.Vec(bond, mosaik.Surface('vec', 'jobs', codec.BYTES))
-            queue = mosaik.PriorityQueue(bond, mosaik.Surface('queue', 'q', codec.F64, codec.STR))
+            words = coalition.Map(bond, coalition.Surface('map', 'words', codec.STR, codec.U64))
+            jobs = coalition.Vec(bond, coalition.Surface('vec', 'jobs', codec.BYTES))
+            queue = coalition.PriorityQueue(bond, coalition.Surface('queue', 'q', codec.F64, codec.STR))
             self.raises('map "words": value: expected str, got int', words.insert, 1, 2)
             self.raises('map "words": key: expected int, got str', words.get, '1')
-            self.raises('map "words": key: expected int, got str', mosaik.lookup, bond,
+            self.raises('map "words": key: expected int, got str', coalition.lookup, bond,
                         words.surface, '1')
             self.raises('map "words": key: -1 is no u64', words.get, -1, kind=ValueError)
             self.raises('extend(): entries: expected a dict, got list', words.extend, [(1, 'a')])
@@ -117,7 +117,7 @@ class Types(unittest.TestCase):
             self.raises('online(): c: expected Collection, got Bond', when.online, bond)
             self.raises('all(): parts[1]: expected Condition, got bool', when.all,
                         when.online(words), True)
-            self.raises('Map(): bond: expected Bond, got Agent', mosaik.Map, agent,
+            self.raises('Map(): bond: expected Bond, got Agent', coalition.Map, agent,
                         words.surface)
             self.raises('reaches(): version: -1 is not from 0 to 2**64 - 1', when.reaches, words, -1,
                         kind=ValueError)
@@ -133,35 +133,35 @@ class Types(unittest.TestCase):
                 kind.encode(value)
 
     def test_texts(self):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             for call in (lambda: agent.bind_file('a\0b', 'atlas'), lambda: agent.tag('a\0'),
-                         lambda: mosaik.id_of('\0')):
+                         lambda: coalition.id_of('\0')):
                 self.raises('expected a text without NUL', call, kind=ValueError)
             self.raises('expected a time in seconds, not NaN', agent.run, float('nan'),
                         kind=ValueError)
 
     def test_a_member_needs(self):
-        for given, name in (({}, 'key'), ({'key': mosaik.new_key()}, 'listen'),
-                            ({'key': mosaik.new_key(), 'listen': '127.0.0.1:0'}, 'dir')):
+        for given, name in (({}, 'key'), ({'key': coalition.new_key()}, 'listen'),
+                            ({'key': coalition.new_key(), 'listen': '127.0.0.1:0'}, 'dir')):
             with self.assertRaisesRegex(ValueError, rf'^Agent\(\): {name}: components=True needs it'):
-                mosaik.Agent(components=True, **given)
+                coalition.Agent(components=True, **given)
 
     def test_closed(self):
         """Nothing reaches the library with what was closed."""
-        agent = mosaik.Agent()
+        agent = coalition.Agent()
         agent.close()
         agent.close()
         for call in (lambda: agent.peer, lambda: agent.port, lambda: agent.run(0), agent.status,
                      lambda: agent.tag('x'), lambda: agent.bind_file('x', 'atlas'),
-                     lambda: when.tagged(agent, 'x'), lambda: mosaik.Acl().check(agent),
-                     lambda: mosaik.Producer(agent, 'x')):
+                     lambda: when.tagged(agent, 'x'), lambda: coalition.Acl().check(agent),
+                     lambda: coalition.Producer(agent, 'x')):
             self.raises('the agent was closed', call, kind=ValueError)
 
 
 class Refusals(unittest.TestCase):
     def test_the_rule_is_the_name_before_the_first_colon(self):
         for text, rule in ('full: 64 bids', 'full'), ('name: "full: " is taken', 'name'), ('full', ''):
-            self.assertEqual(mosaik.Refused(-11, text).rule, rule)
+            self.assertEqual(coalition.Refused(-11, text).rule, rule)
 
 
 if __name__ == '__main__':

@@ -1,9 +1,9 @@
 /* pins.c - see mosaik/pins.h. */
 #include <mosaik/pins.h>
 
-#define WARNING(registers, what)                                                \
-    MK_PHRASE_UNPINNED ": without " registers " a guest with " what " passes; " \
-                       "`coalition image measure` prints all three registers"
+#define WARNING(registers, what)                                                                  \
+    "the TDX pins do not cover the program: without " registers " a guest with " what " passes; " \
+    "`coalition image measure` prints all three registers"
 
 const char *mk_measurements_unpinned(const struct mk_measurements *pins)
 {

@@ -53,7 +53,7 @@ static int gate_count(const struct gate_case *c, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EREFUSED, "the peer shows %zu tickets, at most %u are read",
                         c->bearer->n_tickets, MK_TICKETS_MAX);
     if (c->bearer->n_tickets == 0)
-        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NO_TICKET, MK_PHRASE_NO_TICKET);
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NO_TICKET, "the peer shows no ticket");
     return 0;
 }
 
@@ -465,8 +465,8 @@ static void gate_decide(struct gate_case c, struct mk_verdict *ret)
             ret->clause = (unsigned)i;
             ret->expires_ms = 0;
             ret->again_ms = c.again_ms;
-            mk_fault_from(&fault, 0, &fault, MK_PHRASE_CLAUSE "%zu %s: %.200s", i,
-                          gate_clause_name(clause), fault.text);
+            mk_fault_from(&fault, 0, &fault, "clause %zu %s: %.200s", i, gate_clause_name(clause),
+                          fault.text);
             mk_verdict_set_reason(ret, &fault);
             return;
         }

@@ -79,7 +79,7 @@ def invalid(_: Hosts) -> None:
     text = Path('a/node.toml').read_text(encoding='utf-8')
     for origin in '*', 'null', 'app.example', 'https://*.example', APP + '/poll', APP + ':443', APP + ':', APP.upper(), 'file://', DEV + '00':
         Path('a/wrong.toml').write_text(text.replace(DEV, origin), encoding='utf-8')
-        for done in run('host', 'origins', 'a', origin), run('node', 'a/wrong.toml'):
+        for done in run('host', 'origins', 'a', origin), run('host', 'start', '--unsupervised', 'a/wrong.toml'):
             assert done.status == 2 and 'location.origin' in done.err, (origin, done)
 
 

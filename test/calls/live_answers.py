@@ -230,18 +230,18 @@ def another_subject(h: FourHosts) -> None:
 
 
 def altered(h: FourHosts) -> None:
-    """a proof with another answer, query, caller or signature is refused, also by `trust check`"""
+    """a proof with another answer, query, caller or signature is refused, also with a trust file"""
     fingerprint = ask('trust', 'export', 'site', '-o', 'trust')['fingerprint']
     proof, true = Path('answer.proof').read_text(encoding='utf-8'), checked('answer.proof')
-    shown = ask('trust', 'check', 'answer.proof', 'trust', fingerprint)
+    shown = ask('check', 'proof', 'answer.proof', '--trust', 'trust', '--expect', fingerprint)
     assert shown['answer'] == {key: true[key] for key in ('caller', 'entry', 'query_hex', 'answer_hex')} and shown['items'] == [], shown
-    assert ask('trust', 'check', 'read.proof', 'trust', fingerprint)['answer']['versions'] == checked('read.proof')['versions']
-    assert ask('trust', 'check', 'refusal.proof', 'trust', fingerprint)['answer']['refusal'] == checked('refusal.proof')['refusal']
+    assert ask('check', 'proof', 'read.proof', '--trust', 'trust', '--expect', fingerprint)['answer']['versions'] == checked('read.proof')['versions']
+    assert ask('check', 'proof', 'refusal.proof', '--trust', 'trust', '--expect', fingerprint)['answer']['refusal'] == checked('refusal.proof')['refusal']
     ends = [proof.rindex(true[key]) + len(true[key]) for key in ('answer_hex', 'query_hex', 'caller')]
     for end in *ends, proof.rindex(true['caller']) - 80:
         Path('altered.proof').write_text(f'{proof[:end - 1]}{int(proof[end - 1], 16) ^ 1:x}{proof[end:]}', encoding='utf-8')
         refused('', 'altered.proof')
-        assert not ask('trust', 'check', 'altered.proof', 'trust', fingerprint)['valid']
+        assert not ask('check', 'proof', 'altered.proof', '--trust', 'trust', '--expect', fingerprint)['valid']
 
 
 def renamed_calls(h: FourHosts) -> None:

@@ -66,7 +66,7 @@ def refused(h: FourHosts):
     for key in ('--key', 'ann.key'), OPERATOR:
         ran = run('get', 'site', PEERS['ann'], '--map', 'balances', *key, *WAIT)
         assert ran.status == 1 and 'own_balances' in ran.err and 'majority' not in ran.err, ran
-    for words in ('get', 'site', '--map', 'deposits'), ('get', 'site', '--map', 'totals', '--watch'), ('stream', 'tail', 'site', 'events'):
+    for words in ('get', 'site', '--map', 'deposits'), ('get', 'site', '--map', 'totals', '--watch'), ('get', 'site', '--stream', 'events'):
         assert (ran := run(*words, *WAIT)).status == 1 and 'is closed' in ran.err, ran
     assert must('get', 'site', 'deposits', '--map', 'notices', *WAIT).strip() == '2'
 

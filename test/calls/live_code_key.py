@@ -89,7 +89,7 @@ def wait_ready(node):
 @contextlib.contextmanager
 def started(folder):
     """Runs the node of a folder as it is."""
-    with open(f'{folder}/log', 'w') as log, subprocess.Popen([sys.argv[1], 'node', folder], stderr=log) as process:
+    with open(f'{folder}/log', 'w') as log, subprocess.Popen([sys.argv[1], 'host', 'start', '--unsupervised', folder], stderr=log) as process:
         try:
             yield
         finally:
@@ -236,7 +236,7 @@ def in_a_node(bed):
     Path(f'north/code/{bed.code}.wasm').write_bytes(b'damaged')  # the file store has it too
     with node.running(files[:1]):
         assert call('north/tally.toml', 'Add') == '3'
-    assert 'wasm' in run('node', 'north', env=NO_ENGINE).err.lower()
+    assert 'wasm' in run('host', 'start', '--unsupervised', 'north', env=NO_ENGINE).err.lower()
 
 
 def engine_key(bed):
@@ -245,11 +245,11 @@ def engine_key(bed):
     config = Path(bed.node.file)
     text = config.read_text()
     config.write_text('wasmtime = "absent.so"\n' + text)
-    ran = run('node', 'north', env=env)
+    ran = run('host', 'start', '--unsupervised', 'north', env=env)
     assert 'absent.so' in ran.err, ran
     assert 'absent.so' not in run('replay', 'north', env=env).err
     config.chmod(0o666)
-    assert 'is not loaded' in does('node', 'north', status=2, env=env)
+    assert 'is not loaded' in does('host', 'start', '--unsupervised', 'north', status=2, env=env)
     config.chmod(0o644)
     does('backup', 'north', '-o', 'keyed', '--with-key')
     does('restore', 'keyed', 'unkeyed', '--accept-loss')

@@ -194,7 +194,7 @@ def first_item(**where):
 
 def lost_start():
     """a reader from the start, or from a position that is gone, learns how many items it missed"""
-    tail = 'stream', 'tail', 'site', 'events', '--oldest', '-n', 1, *WAIT
+    tail = 'get', 'site', '--stream', 'events', '--oldest', '-n', 1, *WAIT
     assert call('record', {'n': 2}).status == 0
     assert run(*tail) == (0, '1 1\n', '')
     _, lost, cursor = first_item()
@@ -234,7 +234,7 @@ def lost_start_of_agents():
     assert answer['result']['_meta']['coalition/lost'] == LOST, answer
     assert set(answer['result']['structuredContent']) == {'items', 'next', 'more'}  # released verifiers take no other key
     Path('answer.json').write_text(json.dumps(answer), encoding='utf-8')
-    must('trust', 'check', 'answer.json', 'cards.trust', ask('trust', 'export', 'site', '-o', 'cards.trust')['fingerprint'])
+    must('check', 'proof', 'answer.json', '--trust', 'cards.trust', '--expect', ask('trust', 'export', 'site', '-o', 'cards.trust')['fingerprint'])
 
     async def read():
         async with coalition.aio.Agent('site', timeout=PATIENCE) as agent:

@@ -236,12 +236,12 @@ def another_subject(h: FourHosts) -> None:
 
 
 def by_trust_file(h: FourHosts) -> None:
-    """`trust check` shows a receipt as bytes, and both commands refuse an altered one"""
+    """a trust file shows a receipt as bytes, and both checks refuse an altered one"""
     fingerprint, true = ask('trust', 'export', 'site', '-o', 'trust')['fingerprint'], checked('paid.proof')
-    assert ask('trust', 'check', 'paid.proof', 'trust', fingerprint)['receipt'] == {k: true[k] for k in ('sender', 'command_hex', 'answer_hex')}
+    assert ask('check', 'proof', 'paid.proof', '--trust', 'trust', '--expect', fingerprint)['receipt'] == {k: true[k] for k in ('sender', 'command_hex', 'answer_hex')}
     assert 'covers no calls' in checked('paid.proof', '--expect', fingerprint, '--command', 'pay', status=2)
     Path('altered.proof').write_text(Path('paid.proof').read_text(encoding='utf-8').replace(b'\3ann'.hex(), b'\3bob'.hex()), encoding='utf-8')
-    assert checked('altered.proof', status=1)['verdict'] == 'refused' and not ask('trust', 'check', 'altered.proof', 'trust', fingerprint)['valid']
+    assert checked('altered.proof', status=1)['verdict'] == 'refused' and not ask('check', 'proof', 'altered.proof', '--trust', 'trust', '--expect', fingerprint)['valid']
 
 
 def default_trust(h: FourHosts) -> None:

@@ -57,7 +57,7 @@ def anchors(s):
         own.write_text(settings.read_text().replace('/member"', f'/member{i}"'))
         assert settings.name in node.read_text()
         node.write_text(node.read_text().replace(settings.name, own.name))
-        s.daemon('node', node, path=f'member{i}')
+        s.daemon('host', 'start', '--unsupervised', node, path=f'member{i}')
 
     def count():
         appended = s.succeeded('append(bytes32,uint256,(uint64,bytes32,bytes32)[])')

@@ -3,10 +3,10 @@
 # curl or wget. It writes Codex's settings below HOME, so give it a HOME of its own.
 set -eux
 page=
-trap '[ -z "$page" ] || kill "$page"; coalition society stop team' EXIT
+trap '[ -z "$page" ] || kill "$page"; coalition host stop team' EXIT
 
 coalition society new team --at 127.0.0.1
-coalition society start team
+coalition host start team
 coalition agent join team --name alice
 coalition society invite team --name bob --days 0
 coalition agent join bob.invite --yes

@@ -59,7 +59,7 @@ def verifier(home):
 
 
 def survives_cache(home, runner, cache):
-    as_user(home, f'''{runner} society new team --at 127.0.0.1; {runner} society start team
+    as_user(home, f'''{runner} society new team --at 127.0.0.1; {runner} host start team
                       {runner} agent join team --name alice; {runner} agent setup alice codex --yes
                       rm -r {cache}''', *old_system())
     # As after a reboot: the gateway has to start the host again.
@@ -94,13 +94,13 @@ def pipx_upgrade(home):
     """after pipx has replaced the last release's wheel, its society continues and `agent setup` updates the MCP entry"""
     new, old = f'/dist/{wheel(MANYLINUX).name}', old_wheel(home)
     entry = json.loads(as_user(home, f'''exec 3>&1 >&2; pipx install ./{old}
-        coalition society new team --at 127.0.0.1; coalition society run team &
+        coalition society new team --at 127.0.0.1; coalition host start --unsupervised team &
         coalition agent join team --name alice --timeout 60 --json >&3
         coalition agent do alice post_task --text 'From before' --timeout 60''', *this_system()))['mcpServers']['coalition']
     Path(home, '.codex').mkdir()
     Path(home, '.codex/config.toml').write_text(f'[mcp_servers.coalition]\ncommand = {entry["command"]!r}\nargs = {entry["args"]}\n')
     as_user(home, f'''pipx install --force {new}
-        coalition agent setup alice codex --yes; coalition society start team''', *this_system())
+        coalition agent setup alice codex --yes; coalition host start team''', *this_system())
     assert 'From before' in as_user(home, f'"{mcp_command(home)}" agent do alice take_task --timeout 30', *this_system())
 
 

@@ -101,7 +101,7 @@ def mistakes(folder):
     refused(2, 'pol.py: No such file', 'up', 'pol.py', cwd=folder)
     refused(2, 'leave --program out', 'up', 'poll.py', '--program', 'other.py', cwd=folder)
     refused(2, 'run `coalition up poll.py --dir run`', 'status', 'poll.py', cwd=folder)
-    refused(2, '`coalition get FILE KEY --map NAME`', 'collection', 'get', 'run', 'votes', 'tea', cwd=folder)
+    refused(2, 'use `coalition get FILE [KEY] --collection NAME', 'collection', 'get', 'run', 'votes', 'tea', cwd=folder)
     assert [p.name for p in Path(folder).iterdir()] == ['poll.py']
 
 

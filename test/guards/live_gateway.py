@@ -37,7 +37,7 @@ def forged_mail(up):
 
 
 def altered_answer(up):
-    """`check answer` refuses an added item, added text and a damaged proof"""
+    """`check proof` refuses an added item, added text and a damaged proof"""
     with Door(up.file, '--home', str(new_agent('dave'))) as dave:
         dave.tool('write', once='plan', key='plan', value='one')
         good = dave.call('read', {'surface': 'memory:notes'})['result']
@@ -45,14 +45,14 @@ def altered_answer(up):
 
     def check(**changes):
         Path(scratch, 'answer.json').write_text(json.dumps({**good, **changes}))
-        return run('check', 'answer', f'{scratch}/answer.json', '--file', up.file)
+        return run('check', 'proof', f'{scratch}/answer.json', '--trust', up.file)
     assert check()[0] == 0
-    for reason, (status, _, error) in {
+    for reason, (status, out, _) in {
         'item 2 is not in the proof': check(structuredContent={**page, 'items': page['items'] * 2}),
         'beside its items': check(structuredContent={**page, 'note': 'approved'}),
         'proof is damaged': check(_meta={'coalition/proof': good['_meta']['coalition/proof'][:40]}),
     }.items():
-        assert status == 1 and reason in error, error
+        assert status == 1 and reason in out, out
 
 
 def similar_folder(up):

@@ -153,7 +153,7 @@ def upgrade(hosts: Hosts) -> None:
 def failed_upgrade(hosts: Hosts) -> None:
     """an upgrade whose pod does not start touches no other, and the old file undoes it"""
     before, good = uids(), (cluster.home / 'kubernetes.yml').read_text()
-    write_manifest(('exec coalition node', 'exec false'))
+    write_manifest(('exec coalition host start --unsupervised', 'exec false'))
     cluster.run(APPLY)
     cluster.until(lambda: workers.running(PODS[2]).process.poll() == 1, 'the new pod to fail')
     write_manifest((MANIFEST, good))

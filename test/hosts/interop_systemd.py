@@ -62,7 +62,7 @@ def installs(guest: Debian) -> None:
     guest.put({'root/coalition.deb': package(guest.folder)})
     note(guest.run('systemctl is-system-running --wait; systemctl --version', 'running\nsystemd').splitlines()[1])
     guest.run(f'stat -f -c %T {CGROUPS}', 'cgroup2fs')
-    guest.run('dpkg -i coalition.deb; test -f /usr/share/man/man1/coalition-node.1.gz')
+    guest.run('dpkg -i coalition.deb; test -f /usr/share/man/man1/coalition-host-start.1.gz')
     assert guest.run('systemd-analyze verify --man=no coalition.service').strip() == ''
     assert show(guest, 'coalition')['ActiveState'] == 'inactive'
 
@@ -215,15 +215,15 @@ def removes(guest: Debian) -> None:
 
 
 def reboots(guest: Debian) -> None:
-    """a host that a user started with `society start` runs after a reboot, before anybody logs in"""
+    """a host that a user started with `host start` runs after a reboot, before anybody logs in"""
     ann = 'cd /home/ann; setpriv --reuid ann --regid ann --init-groups env HOME=/home/ann XDG_RUNTIME_DIR=/run/user/1500 coalition'
     guest.run('dpkg -i coalition.deb; useradd -m -u 1500 ann; loginctl enable-linger ann; systemctl start user@1500')
-    guest.run(f'{ann} society new team --at 127.0.0.1:7800; {ann} society start team {PATIENT}', 'when the machine boots')
+    guest.run(f'{ann} society new team --at 127.0.0.1:7800; {ann} host start team {PATIENT}', 'when the machine boots')
     guest.run(f'{ann} agent join team --name alice {PATIENT}; {ann} agent do alice post_task "the first task" {PATIENT}')
     guest.reboot()
     guest.eventually('test "$(grep -c ^ready: /home/ann/team/host.log)" -ge 2')
     guest.run(f'{ann} agent do alice tasks {PATIENT}', 'the first task')
-    guest.run(f'{ann} society stop team; test -z "$(find .config -name "*.service")"')
+    guest.run(f'{ann} host stop team; test -z "$(find .config -name "*.service")"')
 
 
 if __name__ == '__main__':

@@ -257,7 +257,7 @@ def kept(_):
     """a rotation that keeps the data keeps the module in force, and cannot name another"""
     old = (south.folder / 'poll.toml').read_text()
     south.does('compose', 'organism', 'poll', 'next.wasm', *POLL, '-o', 'swapped.toml')
-    said = south.run('rotate', 'poll.toml', 'swapped.toml', '--keep-state', '--dry-run', '--key', 'south.key', '-o', 'swap')[1]
+    said = south.run('rotate', 'poll.toml', 'swapped.toml', '--dry-run', '--key', 'south.key', '-o', 'swap')[1]
     assert 'cannot be kept' in said and 'coalition upgrade' in said and old == (south.folder / 'poll.toml').read_text(), said
     rotating = south.start('rotate', 'node', '--component', 'poll', '--admit', east.does('key', 'show', 'east.key').strip(),
                            '--key', 'south.key', '-o', 'july', '--grace', '1h', *WAIT)

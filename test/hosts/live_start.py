@@ -81,7 +81,7 @@ class Owner:
         found = []
         for path in Path('/proc').glob('[0-9]*/cmdline'):
             with contextlib.suppress(OSError):
-                if path.read_bytes().endswith(b'\0node\0--join\0--renew-tickets\0' + bytes(self.node) + b'\0'):
+                if path.read_bytes().endswith(b'\0host\0start\0--unsupervised\0' + bytes(self.node) + b'\0'):
                     found.append(int(path.parent.name))
         return found
 
@@ -512,6 +512,23 @@ def deleted_society(_):
         assert not list((owner.folder / 'home').glob(left))
 
 
+def stored_unit(_):
+    """a society's unit of 0.7.0 starts its host, and is rewritten"""
+    owner = Owner('upgraded')
+    write(owner.folder, 'home/has-systemd', '')
+    owner.does('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}', '-o', 'node')
+    try:
+        path = owner.folder / 'home/.config/systemd/user' / owner.facts('host', 'start', 'node', *WAIT)['unit']
+        today = path.read_text()
+        owner.does('host', 'stop', 'node')
+        path.write_text(today.replace('host start', 'society start').replace('host stop', 'society stop'))
+        subprocess.run(['systemctl', '--user', 'start', path.name], env=owner.env, check=True)
+        owner.does('committee', 'node', '--wait', *WAIT)
+        assert path.read_text() == today and owner.processes()
+    finally:
+        owner.does('host', 'stop', 'node')
+
+
 def society(_):
     """a society's host runs with or without a supervisor"""
     owner = Owner('team')
@@ -530,7 +547,7 @@ write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
     main(founding, edited, uncopied, no_rollback, closed, changed_result, crash, moved, joined, composite, programs, founds_once, refusals, opened_later, forked_modules,
-         rotated_open, differing_files, other_user, unit, no_supervisor, unsupervised_program, deleted_society, society)
+         rotated_open, differing_files, other_user, unit, no_supervisor, unsupervised_program, deleted_society, stored_unit, society)
 finally:
     for each in owners:
         each.run('host', 'stop', 'node')

@@ -64,7 +64,7 @@ def relative(folder):
     committee = f'committee = ["{contact(Path(folder, "h"), "a.example")}"]\n'
     write(folder, 'books.toml', committee + Path(ROOT, 'examples', 'superchain.ledger.toml').read_text())
     command = ('host', 'configure', 'books.toml', '--dir', 'h')
-    refused(2, 'host configure', 'node', 'h', cwd=folder)
+    refused(2, 'host configure', 'host', 'start', '--unsupervised', 'h', cwd=folder)
     write(folder, 'books.deployment', '')
     write(folder, 'h/books.settings.toml', 'unknown = 1')
     refused(2, 'h/books.settings.toml:1', *command, cwd=folder)

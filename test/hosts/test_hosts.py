@@ -184,7 +184,7 @@ def admitting(hosts):
 
 
 def joining_by_hand(hosts):
-    """a host joins the Atlas by three signatures, with OPTIONS in /etc/default/coalition"""
+    """a host joins the Atlas by three signatures, with the OPTIONS that 0.7.0 needed in /etc/default/coalition"""
     late = hosts['f.example']
     late.run('''sudo coalition host init $HOST >late.host
                 sed -i "s/^peers *= *\\[/&'$(cat late.host)', /" june.toml

@@ -143,7 +143,7 @@ def crowded_node():
     output(PROGRAM, 'key', 'new', 'node.key')
     pathlib.Path('node.toml').write_text('key = "node.key"\nlisten = "127.0.0.1:0"\ndir = "state"\n'
                                          f'http = "127.0.0.1:{port}"\ncomponents = []\n')
-    with running(PROGRAM, 'node', 'node.toml') as node:
+    with running(PROGRAM, 'host', 'start', '--unsupervised', 'node.toml') as node:
         until(lambda: get(port, '/livez'), 'the node to serve')
         for size in (32, 300):
             crowd = [connect(port, b'GET /livez HTTP/1.1\r\nX: ') for _ in range(size)]

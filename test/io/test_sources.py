@@ -34,7 +34,7 @@ def feed(name, source, under=(), **options):
         listen = "127.0.0.1:{port}"
         dir = "state"
         components = [{{ file = "feed.toml", source = {json.dumps(source)} }}]''')
-    return running(*under, PROGRAM, 'node', '--found', 'node.toml', cwd=folder, text=True, **options)
+    return running(*under, PROGRAM, 'host', 'start', '--unsupervised', '--found', 'node.toml', cwd=folder, text=True, **options)
 
 
 def rerun():
@@ -78,7 +78,7 @@ def resumed():
         until(lambda: any(p.stat().st_size for p in pathlib.Path('resumed/state').rglob('*position')), 'the position')
     for numbers, new in (((1, 2, 3), 2), ((4, 5, 6), 3)):
         prices.write_text(''.join(map(price, numbers)))
-        with running(PROGRAM, 'node', 'resumed/node.toml', stderr=subprocess.DEVNULL):
+        with running(PROGRAM, 'host', 'start', '--unsupervised', 'resumed/node.toml', stderr=subprocess.DEVNULL):
             driver_reaches('resumed', lines=new, committed=new)
 
 

@@ -40,7 +40,7 @@ def place(host: str) -> tuple[object, ...]:
 
 def start(host: str) -> None:
     with open(f'{host}.log', 'a', encoding='utf-8') as log:
-        nodes[host] = subprocess.Popen([PROGRAM, 'node', host], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        nodes[host] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', host], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     until(lambda: run('host', 'agree', host, '--list').status == 0, f'{host} to answer')
 
 

@@ -38,7 +38,7 @@ class Scene:
 
     def start(self, member, *more):
         self.nodes[member] = subprocess.Popen(
-            [PROGRAM, 'node', os.path.join(self.dir, member, 'node.toml'), *more],
+            [PROGRAM, 'host', 'start', '--unsupervised', os.path.join(self.dir, member, 'node.toml'), *more],
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
 
     def kill(self, member):
@@ -158,7 +158,7 @@ def begins_anew(scene):
     with open(os.path.join(scene.log_of(MEMBERS[0]), '000001.seg'), 'r+b') as f:
         f.write(bytes(1024))
     assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in scene.unread()[MEMBERS[0]]
-    p = run('node', os.path.join(scene.dir, MEMBERS[0], 'node.toml'))
+    p = run('host', 'start', '--unsupervised', os.path.join(scene.dir, MEMBERS[0], 'node.toml'))
     assert p.status == 1, (p.status, p.err)
     assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in p.err, p.err
     assert '--set-aside' in p.err, p.err

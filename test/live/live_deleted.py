@@ -73,7 +73,7 @@ def moved(hosts):
     """an only member does not start blank, and goes on when its files are back"""
     os.rename('c/state/log', 'elsewhere')
     stops(hosts, 'was deleted or moved')
-    ran = subprocess.run([PROGRAM, 'node', 'c'], capture_output=True, text=True, timeout=PATIENCE, check=False)
+    ran = subprocess.run([PROGRAM, 'host', 'start', '--unsupervised', 'c'], capture_output=True, text=True, timeout=PATIENCE, check=False)
     assert ran.returncode != 0 and 'Put the files back' in ran.stderr and '--set-aside' not in ran.stderr, ran
     os.rename('elsewhere', 'c/state/log')
     hosts.start('c')

@@ -64,7 +64,7 @@ def spare_relay(wan, committee):
     """with a second relay it is healthy, though the third member still carries their link"""
     # It dials b before b tries it again, and must count as b's relay all the same.
     (wan.dir / 'relay.toml').write_text(f'{RELAY}peers = ["{committee.peer["b"]}@{wan.ip["b"]}:{PORT}"]\n')
-    committee.process['relay'] = wan.start('relay', PROGRAM, 'node', 'relay.toml')
+    committee.process['relay'] = wan.start('relay', PROGRAM, 'host', 'start', '--unsupervised', 'relay.toml')
     ran = committee.run('desk', 'committee', '--wait')
     assert ran.status == 0, ran
     assert f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out

@@ -47,7 +47,7 @@ class Node:
 
     def start(self, *args):
         self.process = subprocess.Popen(
-            [PROGRAM, 'node', os.path.join(self.dir, 'node.toml'), *args], stderr=self.log,
+            [PROGRAM, 'host', 'start', '--unsupervised', os.path.join(self.dir, 'node.toml'), *args], stderr=self.log,
             stdin=subprocess.DEVNULL)
 
     def stop(self, signo=signal.SIGTERM):
@@ -118,7 +118,7 @@ class Bed:
     def follow(self):
         """Reads the oracle's ticks from the first on, for as long as the test runs."""
         self.ticks = []
-        self.tail = subprocess.Popen([PROGRAM, 'stream', 'tail', self.file, 'oracle', 'EUR/USD',
+        self.tail = subprocess.Popen([PROGRAM, 'get', self.file, '-c', 'oracle', '--stream', 'EUR/USD',
                                       '--oldest', '--json', '--timeout', str(PATIENCE)],
                                      stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True)
         threading.Thread(target=self._read, daemon=True).start()
@@ -145,7 +145,7 @@ def medians(bed):
     until(lambda: bed.ticks and bed.ticks[-1]['source_count'] == 3, 'three sources')
     tick = bed.ticks[-1]
     assert tick['price'] == '1.08600' and not tick['stale'], tick
-    until(lambda: len(ask('map', 'list', bed.file, 'oracle', 'latest')['entries']) == 3,
+    until(lambda: len(ask('get', bed.file, '-c', 'oracle', '--map', 'latest')['entries']) == 3,
           'the latest of all three')
 
 
@@ -200,7 +200,7 @@ def another_history(bed):
         f.write(f'key = "node.key"\nlisten = "127.0.0.1:{free_port()}"\ndir = "state"\n'
                 'components = [{ file = "../feed-0.toml", source = "file:' + prices + '" }]\n')
     log = open(os.path.join(copy, 'log'), 'w', encoding='utf-8')
-    node = subprocess.Popen([PROGRAM, 'node', os.path.join(copy, 'node.toml'), '--found'],
+    node = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', os.path.join(copy, 'node.toml'), '--found'],
                             stderr=log, stdin=subprocess.DEVNULL)
     try:
         def committed():
@@ -237,7 +237,7 @@ def retention(bed):
         text = f.read().replace(', 7d', ', a week')
     with open(bad, 'w', encoding='utf-8') as f:
         f.write(text)
-    status, _, err = run('node', bad)
+    status, _, err = run('host', 'start', '--unsupervised', bad)
     assert status == 2 and 'retention is "100000 commits, a week"' in err, (status, err)
 
 
@@ -252,7 +252,7 @@ def private(bed):
     stranger = Node(bed.dir, 'stranger')
     stranger.configure('file = "../oracle.toml", deployment = "../oracle.deployment", private = true',
                        [f.contact for f in bed.feeds])
-    stranger.start('--join')
+    stranger.start()
     try:
         def told():
             status, out, _ = run('status', '--node', stranger.contact, '--json')

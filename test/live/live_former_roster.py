@@ -158,7 +158,7 @@ def exported(o):
     """`trust export` keeps its fingerprint and warns; with --newest it accepts only the present members"""
     def check(proof, *options):
         ran = run('trust', 'export', o.file, '-o', o.folder / 'trust', *options)
-        return ran, run('trust', 'check', o.folder / proof, o.folder / 'trust', ran.out.strip()).status
+        return ran, run('check', 'proof', o.folder / proof, '--trust', o.folder / 'trust', '--expect', ran.out.strip()).status
 
     become(o, 'uninformed')
     first, _ = check('early.proof')

@@ -51,7 +51,7 @@ class Boards:
                 f'peers = ["{self.address["b" if n == "a" else "a"]}"]\n'
                 f'components = [{{ file = "{file}", deployment = "{record}" }}]\n')
             with open(n + '.log', 'w', encoding='utf-8') as log:
-                self.running[n] = subprocess.Popen([PROGRAM, 'node', '--found', n + '.toml'],
+                self.running[n] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', '--found', n + '.toml'],
                                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kill(self, names):
@@ -69,7 +69,7 @@ def hand(by, to, *more):
 
 
 def get(file):
-    return answered('collection', 'get', file, 'board', 'map', 'notes', 'k', *WAIT)
+    return answered('get', file, '-c', 'board', '--collection', 'notes', 'k', '--stale', *WAIT)
 
 
 def check(by):

@@ -54,7 +54,7 @@ def sole_member(folder):
 
 @contextlib.contextmanager
 def running(folder, *words, before=()):
-    with (folder / 'log').open('a') as log, subprocess.Popen([*before, PROGRAM, 'node', folder / 'node.toml', *words],
+    with (folder / 'log').open('a') as log, subprocess.Popen([*before, PROGRAM, 'host', 'start', '--unsupervised', folder / 'node.toml', *words],
                                                              stdin=subprocess.DEVNULL, stdout=log, stderr=log) as node:
         try:
             until(lambda: run('get', folder / 'map.toml', 'none').status != 3 or node.poll() is not None, 'the member')

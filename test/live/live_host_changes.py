@@ -41,7 +41,7 @@ def refused(status, why, *words):
 
 def start(folder):
     with open(f'{folder}.log', 'a', encoding='utf-8') as log:
-        nodes[folder] = subprocess.Popen([PROGRAM, 'node', folder], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        nodes[folder] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', folder], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     until(lambda: run('host', 'agree', folder, '--list').status == 0, f'{folder} to answer')
 
 

@@ -349,7 +349,7 @@ def society(_: Hosts) -> None:
     text = file.read_text(encoding='utf-8').replace('components = [', 'components = [{ file = "../guest.toml" },')
     for keys in '', 'journal = true\n':
         file.write_text(keys + text, encoding='utf-8')
-        with log.open('w', encoding='utf-8') as out, subprocess.Popen([PROGRAM, 'node', file, '--found'], stdout=out, stderr=out) as node:
+        with log.open('w', encoding='utf-8') as out, subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', file, '--found'], stdout=out, stderr=out) as node:
             try:
                 until(lambda: 'listens on' in log.read_text(encoding='utf-8'), 'the society to start')
                 assert recorded_by('team') == {'guest'}

@@ -48,7 +48,7 @@ class Node:
         near, far = f'v{self.number}-{self.starts}', f'p{self.number}'
         steps = ('read go; ip link set lo up && '
                  f'ip addr add {self.address}/24 dev {far} && ip link set {far} up && '
-                 f'exec {PROGRAM} node {self.dir}/node.toml')
+                 f'exec {PROGRAM} host start --unsupervised {self.dir}/node.toml')
         with open(os.path.join(self.dir, 'log'), 'a', encoding='utf-8') as log:
             self.process = subprocess.Popen(['unshare', '-n', 'sh', '-c', steps],
                                             stdin=subprocess.PIPE, stdout=log, stderr=log, text=True)

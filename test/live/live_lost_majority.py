@@ -68,7 +68,7 @@ class World:
 
     def start(self, name, *options):
         with open(f'{name}.log', 'a', encoding='utf-8') as log:
-            self.nodes[name] = subprocess.Popen([PROGRAM, 'node', name, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.nodes[name] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', name, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kill(self, name):
         node = self.nodes.pop(name)

@@ -168,13 +168,11 @@ class Newcomer:
             f.write(f'key = "node.key"\nlisten = "{self.address}"\ndir = "state"\n'
                     'components = [{ file = "../local.toml", component = "atlas", '
                     'deployment = "../atlas.deployment" }]\n')
-        status, _, err = run('node', self.config)
-        assert status != 0 and 'not on the roster' in err, (status, err)  # without --join
         self.log = open(os.path.join(self.dir, 'log'), 'w', encoding='utf-8')
         self.start()
 
     def start(self):
-        self.process = subprocess.Popen([PROGRAM, 'node', self.config, '--join'], stderr=self.log,
+        self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', self.config], stderr=self.log,
                                         stdin=subprocess.DEVNULL)
 
     def wipe(self):

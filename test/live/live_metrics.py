@@ -190,7 +190,7 @@ def refusals(w):
 
 
 def logs(w):
-    """`node --log json`: one object a line, with the keys that are documented"""
+    """`--log json`: one object a line, with the keys that are documented"""
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         status, _, err = run('key', 'new', os.path.join(folder, 'node.key'))
         assert status == 0, err
@@ -200,7 +200,7 @@ def logs(w):
             f.write(f'key = "node.key"\nlisten = "127.0.0.1:0"\ndir = "state"\n'
                     f'http = "127.0.0.1:{port}"\ncomponents = []\n')
         began = time.time()
-        p = subprocess.Popen([PROGRAM, 'node', config, '--log', 'json'], stdin=subprocess.DEVNULL,
+        p = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', config, '--log', 'json'], stdin=subprocess.DEVNULL,
                              stderr=subprocess.PIPE, text=True)
         try:
             first = json.loads(p.stderr.readline())
@@ -217,7 +217,7 @@ def logs(w):
     path = os.path.join(w.up.dir, 'atlas-1', 'log')
     with open(path, encoding='utf-8') as f:
         assert re.search(r'^\S+Z atlas: (following|leading), term \d+', f.read(), re.M)
-    assert run('node', config, '--log', 'loud')[0] == 2
+    assert run('host', 'start', '--unsupervised', config, '--log', 'loud')[0] == 2
 
 
 def main():

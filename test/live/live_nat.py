@@ -137,7 +137,7 @@ def own_relay(wan, committee):
     relay = ask('key', 'new', wan.dir / 'desk/node.key')['peer']
     add_to_node_file(wan, 'desk', f'key = "node.key"\nlisten = "0.0.0.0:{PORT}"\ndir = "state"\ncomponents = []\n[relay]\n'
                                   f'acl = [{{ require = "peers", peers = {json.dumps(sorted(committee.peer.values()))} }}]\n')
-    wan.start('desk', PROGRAM, 'node', 'desk/node.toml')
+    wan.start('desk', PROGRAM, 'host', 'start', '--unsupervised', 'desk/node.toml')
     committee.stop('a')
     for host in 'bc':
         committee.stop(host)

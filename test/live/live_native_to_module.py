@@ -89,7 +89,7 @@ def plain_node() -> None:
     Path('plain/node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nreleases = "releases"\n'
                                        'program = ["../poll.py"]\ncomponents = [{ file = "old.toml" }]\n', encoding='utf-8')
     for votes, file, module, outcome in (1, 'unfit.toml', 'later.wasm', 'has revision 1'), (3, 'fit.toml', 'poll.wasm', 'is complete'):
-        with subprocess.Popen([PROGRAM, 'node', 'plain', '--found'], stdout=sys.stderr) as node:
+        with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', 'plain', '--found'], stdout=sys.stderr) as node:
             try:
                 assert until(lambda: run('call', 'plain/old.toml', 'vote', TEA, *WAIT).out.strip(), 'the poll to start') == str(votes)
                 release(file, module, outcome)

@@ -46,7 +46,7 @@ def advice(up):
 def spelling(up):
     """atlas and map spell a card's status as the specification does"""
     cards = ask('atlas', 'list', up.file)['cards']
-    entries = ask('map', 'list', up.file, 'atlas', 'cards')['entries']
+    entries = ask('get', up.file, '-c', 'atlas', '--map', 'cards')['entries']
     assert {c['status'] for c in cards} == {e['value']['status'] for e in entries} == {'Active'}
 
 

@@ -118,7 +118,7 @@ def late(h):
     assert trust(h, 'fifth') == (5, 4, 3)
     h.kill('north')
     text = state_quorum('quorum = "two-thirds"')
-    assert 'remove `quorum` from the file' in run('node', 'north').err
+    assert 'remove `quorum` from the file' in run('host', 'start', '--unsupervised', 'north').err
     Path(FILE).write_text(text, encoding='utf-8')
 
 

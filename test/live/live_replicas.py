@@ -54,7 +54,7 @@ class Replica:
         self.start()
 
     def start(self):
-        self.process = subprocess.Popen([PROGRAM, 'node', self.config], stdin=subprocess.DEVNULL,
+        self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', self.config], stdin=subprocess.DEVNULL,
                                         stdout=self.log, stderr=self.log)
 
     def logged(self):

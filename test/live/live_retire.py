@@ -48,7 +48,7 @@ class Boards:
             pathlib.Path(n + '.toml').write_text(
                 f'key = "{n}.key"\nlisten = "{self.address[n][65:]}"\ndir = "{n}"\n'
                 f'peers = ["{self.address["b" if n == "a" else "a"]}"]\ncomponents = [{{ {component} }}]\n')
-            self.spawn(n, 'node', '--found', n + '.toml')
+            self.spawn(n, 'host', 'start', '--unsupervised', '--found', n + '.toml')
 
     def kill(self, names):
         for n in list(names):
@@ -103,7 +103,7 @@ def rotated(b):
     """a majority's signatures retire it: writes are refused, keys are read until --at"""
     b.start('ab', 'file = "old.toml"')
     assert put('old.toml', 'first')[0] == 0
-    b.spawn('watch', 'collection', 'watch', 'old.toml', 'board', 'map', 'notes', *WAIT)
+    b.spawn('watch', 'get', 'old.toml', '-c', 'board', '--collection', 'notes', '--watch', '--snapshots', *WAIT)
     printed('watch', 'first')
     retire = ('retire', 'old.toml', 'board', '--reason', 'rotation', '--to', 'new.toml:board', '--empty', '--at', FAR, *WAIT)
     one, two = signed(retire, 'a', 'b')
@@ -112,7 +112,7 @@ def rotated(b):
     assert ask(*retire, two, one)['changed']
     assert not ask(*retire, *OPERATOR)['changed']
     fails(put('old.toml', 'late'), 1, 'retired, replacement board')
-    assert 'first' in checked('collection', 'get', 'old.toml', 'board', 'map', 'notes', 'k', *WAIT)
+    assert 'first' in checked('get', 'old.toml', '-c', 'board', '--collection', 'notes', 'k', '--stale', *WAIT)
     state = b.retired('a')
     assert not state['in_effect'] and '4102444800000' in json.dumps(state['marker']), state
 
@@ -144,8 +144,7 @@ def ended(b):
     fails(put('new.toml', 'late'), 1, 'retired')
     fails(answered('get', 'new.toml', '-m', 'notes', 'k', *WAIT), 1, 'board: retired; it serves no more')
     for way in (), ('--through', b.address['r']):
-        for read in ('collection get new.toml board map notes k', 'collection list new.toml board map notes',
-                     'stream tail new.toml board news'):
+        for read in ('get new.toml --map notes k --stale', 'get new.toml --map notes --stale', 'get new.toml --stream news'):
             fails(answered(*read.split(), *way, *WAIT), 1, 'retired')
 
 

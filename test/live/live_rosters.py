@@ -60,7 +60,7 @@ class Harbour:
         for host in hosts:
             with open(self.path(host + '.log'), 'a', encoding='utf-8') as log:
                 self.running[host] = subprocess.Popen(
-                    [PROGRAM, 'node', '--join', *options, self.config(host)],
+                    [PROGRAM, 'host', 'start', '--unsupervised', *options, self.config(host)],
                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, hosts):
@@ -142,7 +142,7 @@ def logged(h):
     line = rf'^\d{{4}}-\d\d-\d\dT[\d:.]+Z atlas: member {h.peer["c"][:16]} is '
     until(lambda: re.search(f'{line}away: .*{line}linked', h.log('a'), re.M | re.S), 'both lines')
     assert 'shuts down: the peer shuts down' not in h.log('a')
-    status, _, err = run('node', '--log', 'json', h.path('missing-\udcff.toml'))
+    status, _, err = run('host', 'start', '--unsupervised', '--log', 'json', h.path('missing-\udcff.toml'))
     assert status == 2 and json.loads(err)['event'] == 'error', err
 
 
@@ -195,7 +195,7 @@ def edited(h):
     says(3, 'restore `committee`', lambda: run('atlas', 'list', file))
     says(1, 'restore `committee`', lambda: run('status', file))
     h.stop('a')
-    status, _, err = run('node', h.config('a', 'edited.toml'))
+    status, _, err = run('host', 'start', '--unsupervised', h.config('a', 'edited.toml'))
     assert status == 2 and 'restore `committee`' in err, (status, err)
     h.start('a')
     h.healthy()

@@ -39,7 +39,7 @@ class Node:
     def __init__(self, folder, *more):
         self.log = open(os.path.join(folder, 'test.log'), 'a+', encoding='utf-8')
         self.process = subprocess.Popen(
-            [PROGRAM, 'node', os.path.join(folder, 'node.toml'), *more],
+            [PROGRAM, 'host', 'start', '--unsupervised', os.path.join(folder, 'node.toml'), *more],
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
 
     def stop(self):
@@ -298,7 +298,7 @@ def expired_collateral_lets_go(s):
     assert status == 0 and len(s.all()) == 3, err
     # a reader is to be served before they end
     emulator(s.emulator, '--valid', str(int(10 + 5 * (time.monotonic() - began))))
-    reader = subprocess.Popen([PROGRAM, 'map', 'watch', s.local, 'atlas', 'cards', '--attest',
+    reader = subprocess.Popen([PROGRAM, 'get', s.local, '-c', 'atlas', '--map', 'cards', '--watch', '--attest',
                                s.attest], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE, text=True)
     try:

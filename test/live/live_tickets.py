@@ -59,7 +59,7 @@ def told(up, folder):
 
 def surfaces(up, folder):
     """a scope that lists surfaces admits to those alone, also from the running signers"""
-    read = ('collection', 'list', up.file, 'atlas', 'map', 'cards', '--timeout', '30')
+    read = ('get', up.file, '-c', 'atlas', '--collection', 'cards', '--timeout', '30')
     good, bad = (Bearer(up, folder, 'l' + s, '--scope', f'read:pool read:{s}') for s in ('cards', 'refunds'))
     assert good.claims['scope'] == 'read:pool read:cards', good.claims
     checked(*read, '--key', good.key, '--ticket', good.ticket)
@@ -82,7 +82,7 @@ def revoked(up, folder):
     """a revocation ends the reader that runs, at every member, and names the clause"""
     bearer, other = Bearer(up, folder, 'b'), Bearer(up, folder, 'c')
     listed = os.path.join(folder, 'list')
-    with subprocess.Popen([PROGRAM, 'map', 'watch', up.file, 'atlas', 'cards', '--key', bearer.key,
+    with subprocess.Popen([PROGRAM, 'get', up.file, '-c', 'atlas', '--map', 'cards', '--watch', '--key', bearer.key,
                            '--ticket', bearer.ticket], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as watch:
         try:

@@ -44,7 +44,7 @@ def module(name, data):
 
 def start(host, *options):
     with open(f'{host}.log', 'a', encoding='utf-8') as log:
-        nodes[host] = subprocess.Popen([PROGRAM, 'node', host, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        nodes[host] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', host, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
 def kill(*hosts):
@@ -101,9 +101,9 @@ def upgrade(name, proposer, other):
     says(proposer, wanted, 'is in force')
 
 
-def rotate(folder, how, *hosts, options=()):
+def rotate(folder, *hosts, options=()):
     peer = must('key', 'new', f'{folder}.key')
-    with subprocess.Popen([PROGRAM, 'rotate', hosts[0], '--admit', peer, how, '--window', '0', *options, *OPERATOR, '-o', folder, *map(str, WAIT)],
+    with subprocess.Popen([PROGRAM, 'rotate', hosts[0], '--admit', peer, '--window', '0', *options, *OPERATOR, '-o', folder, *map(str, WAIT)],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
         for host in hosts:
             wanted = until(lambda host=host: [p['hash'] for p in proposals(host) if 'rotation' in p['summary']], 'the proposal')[0]
@@ -111,7 +111,7 @@ def rotate(folder, how, *hosts, options=()):
         said = rotating.communicate(timeout=3 * PATIENCE)[0]
     assert rotating.returncode == 0, said
     for text in said, shown:
-        assert ('FIRST WebAssembly module' in text and 'code/HASH.wasm' in text) == (how == '--empty'), text
+        assert ('FIRST WebAssembly module' in text and 'code/HASH.wasm' in text) == ('--empty' in options), text
 
 
 def history(host):
@@ -150,7 +150,7 @@ def carried_and_forked():
     upgrade('second', 'north', 'south')
     propose('north', 'third')
     must('backup', 'north', '-o', 'monday', '--with-key')
-    rotate('june', '--keep-state', 'north', 'south', options=('--grace', '0'))
+    rotate('june', 'north', 'south', options=('--grace', '0'))
     until(lambda: all(len({p.parent for p in Path(host).glob('state/files/*/*')}) == 1 and ask('status', '--node', host)['nodes'][0]['freed']
                       for host in ('north', 'south')), 'the old copies and their files to go')
     kill('north')
@@ -211,7 +211,7 @@ def started_afresh():
     second, rival = module('second', wasm_bed.counter(1, step=10)), module('rival', wasm_bed.counter(1, step=50))
     must('upgrade', 'north', 'second.wasm', *WAIT)
     assert add('north') == 11
-    rotate('june', '--empty', 'north')
+    rotate('june', 'north', options=('--empty',))
     assert add('north') == 1 and history('north') == [first]
     must('upgrade', 'north', 'rival.wasm', *WAIT)
     assert add('north') == 51 and history('north') == [first, rival]

@@ -108,7 +108,7 @@ def module(name, revision, settings='', **changes):
 def start(host, *options):
     """Each host has a cache of its own, as on its own machine."""
     with open(f'{host}.log', 'a', encoding='utf-8') as log:
-        nodes[host] = subprocess.Popen([PROGRAM, 'node', host, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+        nodes[host] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', host, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                        env={**os.environ, 'COALITION_CODE_CACHE': os.path.abspath(f'{host}.cache')})
     until(lambda: run('host', 'agree', host, '--list').status == 0, f'{host} to answer')
 

@@ -270,7 +270,7 @@ def replaced() -> None:
     must('host', 'agree', 'solo', hashes['bad'], '--refuse')
     assert ask('upgrade', 'solo', 'later.wasm', *WAIT)['in_force']
     must('backup', 'solo', '-o', 'solo.backup', '--with-key')
-    with subprocess.Popen([PROGRAM, 'rotate', 'solo', '--admit', must('key', 'new', 'guest.key'), '--keep-state', '--window', '0',
+    with subprocess.Popen([PROGRAM, 'rotate', 'solo', '--admit', must('key', 'new', 'guest.key'), '--window', '0',
                            *operator, '-o', 'rotated', *map(str, WAIT)],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
         wanted = until(lambda: ask('host', 'agree', 'solo', '--list')['proposals'], 'the proposal')[0]['hash']

@@ -77,7 +77,7 @@ class Hosts:
     def start(self, hosts: str) -> None:
         for host in hosts:
             with open(f'{host}.log', 'a', encoding='utf-8') as log:
-                self.nodes[host] = subprocess.Popen([program.PROGRAM, 'node', host], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                self.nodes[host] = subprocess.Popen([program.PROGRAM, 'host', 'start', '--unsupervised', host], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                                     preexec_fn=self.enter.get(host))
 
     def kill(self, hosts: str) -> None:

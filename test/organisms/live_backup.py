@@ -14,7 +14,7 @@ import tempfile
 import threading
 from pathlib import Path
 
-import mosaik
+import coalition
 from frame import PATIENCE, PROGRAM, facts, free_port, refused, run, until
 from service_bed import Running
 from tap import play
@@ -51,7 +51,7 @@ class Machines(contextlib.ExitStack):
     def start(self, hosts, *options):
         for h in hosts:
             with open(h + '.log', 'ab') as log:
-                self.running[h] = subprocess.Popen([PROGRAM, 'node', f'{h}/node.toml', *options], stderr=log)
+                self.running[h] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', f'{h}/node.toml', *options], stderr=log)
 
     def stop(self, hosts):
         for h in hosts:
@@ -275,7 +275,7 @@ def under_load():
     wanted = 6000 if os.environ.get('TEST_LONG') else 100
 
     def load():
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             notes = agent.bind_file('solo.toml').open('notes', PATIENCE)
             while not stop.is_set():
                 notes['k'] = str(acknowledged[0] + 1).ljust(60000)

@@ -20,8 +20,8 @@ ERRORS_S = 7200, -7200
 WORKLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../organisms/compute/example.workload.toml')
 POST = '''
 import sys
-from mosaik import Agent
-from mosaik.market import Market
+from coalition import Agent
+from coalition.market import Market
 with Agent() as agent:
     market = Market(agent.bind_file(sys.argv[1], 'market'), 60)
     print(market.posted(market.post(600))['closes'])
@@ -47,7 +47,7 @@ def lots(up):
     with_wrong_clocks(up, PROGRAM, 'market', 'post', up.file, 'market', '--for', '10m', '--key', up.key,
                       '--timeout', str(int(PATIENCE)))
     closes = [int(out) for out in with_wrong_clocks(up, sys.executable, '-c', POST, up.file, env=PYTHON_ENV)]
-    events = checked('stream', 'tail', up.file, 'market', 'rounds', '--oldest', '-n', '2', '--json')
+    events = checked('get', up.file, '-c', 'market', '--stream', 'rounds', '--oldest', '-n', '2', '--json')
     closes += [int(ms) for ms in re.findall(r'"closes": ?"?(\d+)', events)]
     assert len(closes) == 4 and all(began_ms < ms - 540_000 < time.time() * 1000 + 120_000 for ms in closes), closes
 

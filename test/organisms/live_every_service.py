@@ -24,13 +24,13 @@ from oracle_bed import PAIR, constant, pair
 from program import ROOT, run
 from tap import PATIENCE, note, play, until
 
-import mosaik
-from mosaik.fabric import Fabric
-from mosaik.reputation import Reputation
-from mosaik.swarm import Swarm
-from mosaik.voice import Voice
-from mosaik.vote import Vote
-from mosaik.watchdog import Watchdog
+import coalition
+from coalition.fabric import Fabric
+from coalition.reputation import Reputation
+from coalition.swarm import Swarm
+from coalition.voice import Voice
+from coalition.vote import Vote
+from coalition.watchdog import Watchdog
 
 FILE = 'quay.toml'
 ETHER = {'base': 'ETH', 'quote': 'USDC', 'scale': 2}
@@ -58,7 +58,7 @@ class Unverified(NamedTuple):
 def tail(role, stream, wanted):
     """Waits for a new item that fits."""
     def fits():
-        out = run('stream', 'tail', FILE, role, stream, '-n', 2, '--json', '--timeout', 15).out.splitlines()
+        out = run('get', FILE, '-c', role, '--stream', stream, '-n', 2, '--json', '--timeout', 15).out.splitlines()
         return len(out) == 2 and wanted(json.loads(out[-1]))
     until(fits, f'an item of {role}')
 
@@ -89,12 +89,12 @@ def board(q):
 
 def collections(q):
     must('collection', 'write', FILE, 'collections', 'stream', 'events', 'append', q.word, *OPERATOR, *WAIT)
-    until(lambda: q.word in run('stream', 'tail', FILE, 'collections', 'events', '--oldest', '-n', q.step, *WAIT).out, 'the event')
+    until(lambda: q.word in run('get', FILE, '-c', 'collections', '--stream', 'events', '--oldest', '-n', q.step, *WAIT).out, 'the event')
 
 
 def workspace(q):
     must('call', FILE, 'workspace', 'Take', json.dumps({'names': [q.word], 'until_ms': in_ms(3600)}), *OPERATOR, *WAIT)
-    until(lambda: q.word.encode().hex() in must('map', 'list', FILE, 'workspace', 'holds', '--json', *WAIT), 'the reservation')
+    until(lambda: q.word in must('get', FILE, '-c', 'workspace', '--map', 'holds', '--json', *WAIT), 'the reservation')
 
 
 def market(q):
@@ -113,7 +113,7 @@ def agent(q):
         peer = q.hosts.peer[host]
         signature = sign(f'{host}/node.key', b'agent.speak.v1' + deployment + bytes([0, len(opinion)]) + opinion + bytes.fromhex(peer))
         must('call', FILE, 'agent', 'command', json.dumps({'surface': 0, 'payload': opinion.hex(), 'peer': peer, 'signature': signature.hex()}), *OPERATOR, *WAIT)
-    assert q.subject in must('stream', 'tail', FILE, 'agent', 'opinions', '--oldest', '-n', q.step, '--json', *WAIT)
+    assert q.subject in must('get', FILE, '-c', 'agent', '--stream', 'opinions', '--oldest', '-n', q.step, '--json', *WAIT)
 
 
 def sign(key_file, message):
@@ -123,7 +123,7 @@ def sign(key_file, message):
 
 
 def fabric(q):
-    with mosaik.Agent(key=mosaik.new_key()) as claimant:
+    with coalition.Agent(key=coalition.new_key()) as claimant:
         at = Fabric(claimant.bind_file(FILE, 'fabric'), PATIENCE)
         at.collateral(*(p.read_bytes() for p in Path('tdx/collateral').iterdir()))
         assert at.claim(emulator='tdx')['score_bps'] > 0
@@ -143,7 +143,7 @@ def vote(q):
 def shards(q):
     for voice in q.voices:
         voice.say(stream='shards', blob=q.subject, bytes=9, until_ms=in_ms(3600), layer='archive', reference=b'')
-    until(lambda: run('map', 'get', FILE, 'shards', 'available', q.subject, *WAIT).status == 0, 'the blob')
+    until(lambda: run('get', FILE, '-c', 'shards', '--map', 'available', q.subject, *WAIT).status == 0, 'the blob')
 
 
 def watchdog(q):
@@ -158,7 +158,7 @@ def watchdog(q):
 
 def swarm(q):
     def combined():
-        q.question = mosaik.id_of(f'{q.word} {time.time()}')
+        q.question = coalition.id_of(f'{q.word} {time.time()}')
         asked = q.judge.say(question=q.question, event={'Ask': {'outcomes': 2, 'closes_ms': in_ms(4), 'text': q.word}})
         for voice in q.voices:
             voice.say(stream='forecasts', question=q.question, p=[9000, 1000], cites=[asked])
@@ -222,7 +222,7 @@ class Quay:
 
     def __init__(self, stack):
         self.stack, self.hosts = stack, stack.enter_context(four_hosts())
-        self.client = stack.enter_context(mosaik.Agent())
+        self.client = stack.enter_context(coalition.Agent())
         self.step, self.bonds = 0, {}
 
     def name(self, source):
@@ -269,7 +269,7 @@ class Quay:
                            *(f'--set={line}' for line in sets if line.partition('.')[0] in JOBS), '-o', FILE)
 
     def voice(self, name, stream, role, observers):
-        its = self.stack.enter_context(mosaik.Agent(key=mosaik.new_key(), dir=name, listen='127.0.0.1:0', components=True))
+        its = self.stack.enter_context(coalition.Agent(key=coalition.new_key(), dir=name, listen='127.0.0.1:0', components=True))
         its.bind_file(FILE, next(iter(JOBS)))  # observers find the agent through this bond
         voice = Voice(its, name, stream)
         Path(f'{name}.deployment').write_bytes(voice.record)
@@ -280,7 +280,7 @@ class Quay:
     def do_jobs(self):
         self.step += 1
         self.word = f'step{self.step}'
-        self.subject = mosaik.id_of(self.word)
+        self.subject = coalition.id_of(self.word)
         failed = []
         for kind, row in JOBS.items():
             began = time.monotonic()

@@ -7,7 +7,7 @@ Speaks TAP.
 """
 import os
 
-import mosaik
+import coalition
 from frame import PATIENCE, ROOT, facts, main
 from service_bed import Running
 
@@ -16,7 +16,7 @@ def case(service):
     def test(folder):
         with Running(folder, os.path.join(ROOT, 'organisms', service, 'example.toml')) as up:
             name = next(iter(up.members.values()))['component']
-            with mosaik.Agent() as agent:
+            with coalition.Agent() as agent:
                 agent.bind_file(up.file, name).wait(PATIENCE)
             if os.path.exists(up.organism(name)):
                 facts('bind', up.organism(name), '--timeout', int(PATIENCE))

@@ -11,12 +11,12 @@ import time
 import urllib.request
 from pathlib import Path
 
-import mosaik
+import coalition
 import program
 from frame import PATIENCE, PROGRAM, facts, free_port, main, refused, run, until, write
 from live_bed import GATED, nodes
-from mosaik import tickets
-from mosaik.atlas import Atlas
+from coalition import tickets
+from coalition.atlas import Atlas
 from service_bed import Running
 
 WAIT = ('--timeout', int(PATIENCE))
@@ -29,9 +29,9 @@ def new_key(folder, name):
 
 def requests(folder):
     """tickets are requested, listed and revoked while a signer is stopped and after all were killed"""
-    secret, ann = mosaik.new_key(), new_key(folder, 'ann')
+    secret, ann = coalition.new_key(), new_key(folder, 'ann')
     ben = new_key(folder, 'ben')
-    acl = f'acl = [{{ require = "peers", peers = {json.dumps(sorted([ann, mosaik.peer_of(secret)]))} }}]'
+    acl = f'acl = [{{ require = "peers", peers = {json.dumps(sorted([ann, coalition.peer_of(secret)]))} }}]'
     write(folder, 'ticket_issuer.settings.toml', 'max_life = "30d"\nrenew_list = "1s"\n')
     with Running(folder, write(folder, 'gated.toml', GATED.replace('acl = []', acl)), '--http') as up:
         def request(name, *options):
@@ -61,7 +61,7 @@ def requests(folder):
         assert 'revoked by its issuer' in str(read()[2])
         refused(1, 'was revoked', *request('ann'))
         assert 'atlas  revoked' in run('tickets', 'list', *operator, '--sub', ann)[1]
-        with mosaik.Agent(key=secret) as agent:
+        with coalition.Agent(key=secret) as agent:
             agent.renew([tickets.request(agent, up.dir, 'atlas', scope='read', timeout=PATIENCE)])
             assert len(Atlas(agent.bind_file(up.dir, 'atlas'), timeout=PATIENCE).cards()) == 1
 
@@ -97,7 +97,7 @@ def rotation(folder):
     config = write(folder, 'node.toml', f'key = "node.key"\nlisten = "{listen}"\ndir = "state"\ntickets = ["own.ticket"]\n'
                    'components = [{ file = "old.toml", component = "ticket_issuer" },\n'
                    '  { file = "new.toml", component = "ticket_issuer" }, { file = "new.toml", component = "atlas" }]\n')
-    with subprocess.Popen([PROGRAM, 'node', config, '--found', '--renew-tickets'], stderr=subprocess.DEVNULL) as node:
+    with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', config, '--found'], stderr=subprocess.DEVNULL) as node:
         try:
             ann = ('--key', f'{folder}/ann.key', *WAIT)
             for file in old, new:
@@ -127,7 +127,7 @@ def revocations(folder):
     def start(name, component):
         config = write(folder, f'{name}.toml', f'key = "{name}.key"\nlisten = "{listen[name]}"\ndir = "{name}"\n'
                        f'components = [{{ {component} }}]\n')
-        running.append(subprocess.Popen([PROGRAM, 'node', config, '--found'], stderr=subprocess.DEVNULL))
+        running.append(subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', config, '--found'], stderr=subprocess.DEVNULL))
 
     def revoke(*which, status=0):
         ran = program.run('tickets', 'revoke', file, *which, '--json')

@@ -8,12 +8,12 @@ Speaks TAP.
 import os
 import time
 
-import mosaik
+import coalition
 from frame import PATIENCE, ROOT, facts, main, run, until, write
 from live_bed import nodes
-from mosaik.almanac import Almanac
-from mosaik.atlas import Atlas
-from mosaik.board import Board
+from coalition.almanac import Almanac
+from coalition.atlas import Atlas
+from coalition.board import Board
 from service_bed import Running, example, organism
 
 TRUST = 'trust = "majority"\n'
@@ -86,7 +86,7 @@ def use_each(up, folder, agent, step):
 
 def whole_coalition(folder):
     """each of them works, also after kill -9 of a leader, and every log replays"""
-    with Running(folder, *lay_out(folder)) as up, mosaik.Agent() as agent:
+    with Running(folder, *lay_out(folder)) as up, coalition.Agent() as agent:
         forks = {c['component']: c['trust']['to_fork'] for c in facts('status', up.file, *WAIT)['spanned']}
         assert [forks[name] for name in (*MODULES, 'board', 'oracle')] == [2] * 7, forks
         up.wait_for_clocks()

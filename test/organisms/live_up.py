@@ -71,13 +71,12 @@ def oracle(folder):
             def published():
                 with open(prices, 'a', encoding='utf-8') as f:
                     print(json.dumps({'pair': 'EUR/USD', 'price': price, 'time_ms': seq}), file=f)
-                return price.replace('.', '') in run('map', 'list', up.file, 'oracle.example', 'latest')[1]
+                return price.replace('.', '') in run('get', up.file, '-c', 'oracle.example', '--map', 'latest')[1]
             until(published, f'the oracle to have {price}')
-            tick = facts('stream', 'tail', up.file, 'oracle.example', 'EUR/USD', '--oldest', '-n', 1, *WAIT)
+            tick = facts('get', up.file, '-c', 'oracle.example', '--stream', 'EUR/USD', '--oldest', '-n', 1, *WAIT)
             assert (tick['pair'], tick['price']) == ('EUR/USD', '1.10000'), tick
-            assert tick == facts('stream', 'tail', up.organism('oracle.example'), 'EUR/USD', '--oldest', '-n', 1, *WAIT)
+            assert tick == facts('get', up.organism('oracle.example'), '--stream', 'EUR/USD', '--oldest', '-n', 1, *WAIT)
             until(lambda: re.search(r'driver +observed [1-9]', run('status', up.file)[1]), 'its status')
-    refused(2, 'name the component', 'stream', 'tail', up.file, 'EUR/USD')
     refused(2, 'service oracle, which takes no', 'put', up.organism('oracle.example'), '--map', 'latest', 'k', 'v')
     refused(2, '`coalition atlas publish`', 'del', up.file, '--component', 'atlas', 'k')
     source = toml(up.organism('oracle.example'))['content']['sources'][0]

@@ -11,10 +11,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-import mosaik
+import coalition
 from frame import PATIENCE, PROGRAM, ROOT, facts, run, until
-from mosaik.almanac import Almanac
-from mosaik.atlas import Atlas
+from coalition.almanac import Almanac
+from coalition.atlas import Atlas
 from program import unharmed
 from tap import Missing, play, skip_all
 from wire_bed import Wire, dies_with_us
@@ -36,7 +36,7 @@ class Scene:
         self.addresses = [self.lay_out_host(i) for i in HOSTS]
         self.lay_out_file()
         self.member = facts('freeze', FILE)['organisms'][0]['stable_id']
-        self.agent = mosaik.Agent()
+        self.agent = coalition.Agent()
         self.bonds = {name: self.agent.bind_file(FILE, name) for name in MODULES}
         self.almanac = Almanac(self.bonds['almanac'], timeout=PATIENCE)
         self.steps, self.rounds, self.ticks, self.tickets = 0, {}, [], set()  # what was acknowledged
@@ -63,7 +63,7 @@ class Scene:
         for i in hosts:
             with open(f'hosts/{i}/log', 'ab') as log:
                 self.nodes[i] = subprocess.Popen(
-                    self.wire.inside(i, [self.programs[i], 'node', f'hosts/{i}/node.toml', '--found']),
+                    self.wire.inside(i, [self.programs[i], 'host', 'start', '--unsupervised', f'hosts/{i}/node.toml', '--found']),
                     stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=dies_with_us)
 
     def kill(self, *hosts):

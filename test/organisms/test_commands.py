@@ -97,7 +97,7 @@ def wrong_settings(folder):
     }.items():
         write(folder, 'node.toml', f'key = "node.key"\nlisten = "127.0.0.1:{port}"\ndir = "state"\n'
                                    f'components = [{{ {component} }}]\n')
-        status, _, lines = run('node', 'node.toml', cwd=folder)
+        status, _, lines = run('host', 'start', '--unsupervised', 'node.toml', cwd=folder)
         assert status == 2 and part in lines[-1], (component, status, lines)
 
 

@@ -77,8 +77,7 @@ def commands(_):
         status, text, lines = run(*name.split(), '--help')
         assert status == 0, (name, lines)
         for option in re.findall(r'--[a-z0-9-]+', usage):
-            earlier = text.partition('\nEarlier forms')[2].partition('\n\n')[0]
-            assert re.search(rf'^  (-\w,|   ) {option}\b', text, re.M) or option in re.split(r'[\s,;]+', earlier), (name, option)
+            assert re.search(rf'^  (-\w,|   ) {option}\b', text, re.M), (name, option)
 
 
 main(listed, manuals, one_member, examples, commands)

@@ -35,7 +35,7 @@ class Node:
 
     def start(self):
         with open(self.folder / 'log', 'ab') as log:
-            self.process = subprocess.Popen([PROGRAM, 'node', self.folder / 'node.toml'], stdin=subprocess.DEVNULL,
+            self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', self.folder / 'node.toml'], stdin=subprocess.DEVNULL,
                                             stderr=log, preexec_fn=dies_with_us)
 
     def stop(self):

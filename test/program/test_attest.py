@@ -93,7 +93,7 @@ def a_wrong_attest_is_named_with_its_place(folder):
             ('source = "emulator"\nemulator = "nowhere"', 'emulator.key')):
         with open(os.path.join(folder, 'node.toml'), 'w', encoding='utf-8') as f:
             f.write(NODE + '\n[attest]\n' + lines + '\n')
-        status, _, err = run('node', 'node.toml', cwd=folder)
+        status, _, err = run('host', 'start', '--unsupervised', 'node.toml', cwd=folder)
         assert status == 2 and part in err and err.count('\n') == 1, (lines, status, err)
 
 

@@ -21,10 +21,14 @@ from frame import PROGRAM, ROOT, facts, main, refused, run
 QUICK = dict(os.environ, ASAN_OPTIONS='detect_leaks=0')
 PRIVATE_TERMS = r'(?i)\b(doors?(?!\.log)|letters?|liars?|mend|purse|for good|whose word|go(es)? on|ends? with \d|judged)\b'
 PURPOSE = 'Run a service together with people whom you need not trust. Each keeps a copy, and anybody can verify the data.'
-# These start a process themselves, or are a title.
-NOT_ADVICE = {'clients/gateway/directory/autostart.c': 'program, "society", "start"', 'clients/society/found.c': 'program, "node"',
-              'organisms/searcher/commands.c': 'coalition", "node"', 'programs/coalition/node/host_start.c': 'Coalition node',
+NOT_ADVICE = {'programs/coalition/node/host_start.c': 'Coalition node',  # titles
               'src/node/monitor/page/index.html': 'coalition node', 'src/node/monitor/page/main.js': 'coalition node'}
+# (command,) or (command, option), and the successor
+REPLACED = {('node',): 'host start', ('society run',): 'host start', ('society start',): 'host start', ('society stop',): 'host stop',
+            ('society remove', '--host'): 'host remove', ('stream tail',): 'get', ('trust check',): 'check proof',
+            ('check answer',): 'check proof', ('rotate', '--keep-state'): 'rotate',
+            **{(f'{family} {verb}',): 'get' for family in ('map', 'collection') for verb in ('get', 'list', 'watch')},
+            **{('committee list', option): 'committee' for option in ('--add', '--remove', '--transfer', '--check', '--recover', '--key')}}
 MANUAL = runpy.run_path(f'{ROOT}/tools/manual')
 
 
@@ -45,15 +49,7 @@ def explore(*words):
         yield from explore(*words, row['name'])
 
 
-def earlier_forms():
-    """Maps (command,) and (command, option) to the successor."""
-    pages = [MANUAL['Page'](**page) for page in PAGES]
-    return {**{(page.name,): page.successor for page in pages if page.successor},
-            **{(page.name, MANUAL['long_name'](row)): row['successor'] for page in pages for row in page.earlier_options()}}
-
-
 TOP, *PAGES = explore()
-EARLIER = earlier_forms()
 COMMANDS = [page for page in PAGES if not page['commands']]
 
 
@@ -75,7 +71,7 @@ def own_example(page):
 
 
 def overview(_):
-    """the top-level help names every family but the earlier ones within 60 lines, and `help --all` every command"""
+    """the top-level help names every family within 60 lines, and `help --all` every command"""
     text = output('--help')
     assert len(text.splitlines()) <= 60 and max(map(len, text.splitlines())) <= 80, text
     assert set(families('core', 'advanced', 'service')) <= set(re.split(r'[\s,]+', text))
@@ -128,17 +124,12 @@ def entries(_):
 
 
 def ranks(_):
-    """each command has a rank, few are core, and each successor is a form that is taught"""
+    """each command has a rank, and few are core"""
     unranked = [page['name'] for page in PAGES if page['rank'] is None]
     assert not unranked, f'rank {unranked} in programs/coalition/help'
     assert len(families('core')) <= 25, families('core')
     named = {page['name']: page for page in PAGES}
     assert [named[name]['rank'] for name in ('host start', 'check tdx', 'signer share show')] == ['core', 'service', 'service']
-    for form, successor in EARLIER.items():
-        name, _, option = successor.partition(' --')
-        assert name in named and named[name]['rank'] != 'earlier', (form, successor)
-        for flag in [f'--{option}'] if option else form[1:] if form[0].startswith(f'{name} ') else []:
-            assert flag in offered(f'{name} --'), (form, successor)
 
 
 def uses(text, forms):
@@ -155,15 +146,14 @@ def uses(text, forms):
                 yield f'{found[0]}: use `{successor}`'
 
 
-def earlier_uses(text):
-    return uses(text, EARLIER)
+def replaced_uses(text):
+    return uses(text, REPLACED)
 
 
 def teaching_texts():
-    """Every page, script and message. Tests, the pages about earlier releases, the shipped units, and the
-    benchmarks, which also run earlier releases, may use any form."""
-    exempt = {'CHANGELOG.md', 'docs/reference/compatibility.md', 'docs/reference/commands', 'programs/coalition/help',
-              'system', 'harness', 'bench'}
+    """Every page, script and message, except those about upgrading, the units with their titles, and the benchmarks."""
+    exempt = {'CHANGELOG.md', 'docs/reference/compatibility.md', 'programs/coalition/past',
+              'programs/coalition/cli/replaced.c', 'system', 'bench'}
     for folder, folders, files in os.walk(ROOT):
         here = Path(folder).relative_to(ROOT)
         folders[:] = [name for name in folders if name not in ('test', 'tests', 'node_modules', 'target') and name[0] != '.'
@@ -175,22 +165,21 @@ def teaching_texts():
             elif path.suffix in ('.md', '.py', '.sh', '.js', '.mjs', '.rs', '.toml', '.yml', '.html', '.service'):
                 yield path, Path(ROOT, path).read_text(errors='replace').replace('\\\n', '')
     for page in [TOP, *PAGES]:
-        if not page['successor']:
-            summaries = [row['summary'] for row in page['options']]
-            yield f'the help of `{page["name"]}`', '\n'.join(page['text'] + page['examples'] + summaries)
+        summaries = [row['summary'] for row in page['options']]
+        yield f'the help of `{page["name"]}`', '\n'.join(page['text'] + page['examples'] + summaries)
 
 
-def earlier_not_taught(_):
-    """no guide, tutorial, example or message uses an earlier form"""
+def replaced_not_taught(_):
+    """no guide, tutorial, example or message uses a replaced form"""
     for text in ('    coalition map get run a b 00', 'try `map watch`', "run('map', 'get', file)",
                  '$COALITION committee list run --transfer', '["coalition", "map", "watch"]', 'coalition node node.toml',
                  'with `node --join`'):
-        assert len(list(earlier_uses(text))) == 1, text
-    assert not list(earlier_uses('`committee list` shows it; `committee run --transfer` moves it. Let the map get large.'))
-    assert not list(earlier_uses('The directory `node` has `node.toml`.'))
+        assert len(list(replaced_uses(text))) == 1, text
+    assert not list(replaced_uses('`committee list` shows it; `committee run --transfer` moves it. Let the map get large.'))
+    assert not list(replaced_uses('The directory `node` has `node.toml`.'))
     texts = dict(teaching_texts())
     assert {Path('docs/tutorials/hosts.md'), Path('examples/poll.py'), Path('programs/coalition/cli/help.c')} <= set(texts)
-    wrong = [f'{place}: {use}' for place, text in texts.items() for use in earlier_uses(text)
+    wrong = [f'{place}: {use}' for place, text in texts.items() for use in replaced_uses(text)
              if not use.startswith(f'{NOT_ADVICE.get(str(place))}:')]
     assert not wrong, wrong
 
@@ -207,20 +196,16 @@ def advanced_options(_):
     assert len(paths) == 4 and not wrong, wrong
 
 
-def earlier_kept(_):
-    """an earlier form still parses and has help, but is neither completed nor suggested"""
-    assert 'earlier form of `coalition get --watch`' in output('map', 'watch', '--help')
-    for line in 'map get run atlas cards 00', 'committee list run --transfer --key k':
-        assert output('help', '--check', *line.split()) == ''
-    assert offered('stream ') == ['publish'] and 'map' not in offered('ma')
-    assert '--transfer' in set(offered('committee --')) - set(offered('committee list --'))
-    for line, hidden in {'committee list run --transfr': '`--transfer`', 'stream tial a b': 'stream tail'}.items():
-        status, _, lines = run(*line.split())
-        assert status == 2 and hidden not in lines[0], lines
-    described, named = output('committee', 'list', '--help').split('\nOptions:\n')[1].split('\nEarlier forms')
-    assert re.findall(r'(?m)^  (?:-\w,|   ) --([\w-]+)', described) == [
-        'component', 'may-stop', 'wait', 'trace', 'timeout', 'program', 'json', 'help', 'usage'], described
-    assert {'-r', '--remove', '--recover'} <= set(re.split(r'[\s,;]+', named))
+def replaced_refused(folder):
+    """a replaced form runs nothing, and its error names the successor"""
+    for (name, *option), successor in REPLACED.items():
+        for words in [*name.split(), 'x', *option], ['help', *name.split(), *option]:
+            refused(2, f'was removed; use `coalition {successor}', *words, cwd=folder)
+    for line, part in {'committee list run -a PEER': 'no such option',
+                       'mcp --w=y': 'ambiguous', 'atlas list x --hint y': 'no such option', 'atlas list x y': 'expected FILE'}.items():
+        refused(2, part, 'help', '--check', *line.split())
+    refused(2, 'too many arguments', 'committee', '--check', 'list', 'run')
+    assert offered('stream ') == ['publish'] and '--transfer' in set(offered('committee --')) - set(offered('committee list --'))
 
 
 def examples(folder):
@@ -287,7 +272,6 @@ def spellings(folder):
     assert len(output('id', '--', '--help', '--').split()) == 2
     assert run('agent', 'new', 'ann', '--output', 'here', cwd=folder)[0] == 0 and Path(folder, 'here/peer.key').exists()
     for line in ('board ls x', 'board --json ls x', 'collection lease ls x y', 'agent join x -y -t 1m',
-                 'agent page x --w y', 'mcp --w=y',
                  'lattice new x -o y --o zipnet', 'image build x --out y', 'conflicts x -k k -o y --json'):
         output('help', '--check', *line.split())
 
@@ -320,5 +304,5 @@ def completion(_):
     assert {'--at', '--output', '--help'} <= set(offered('society new team --'))
 
 
-main(overview, first_commands, same_beginning, entries, ranks, earlier_not_taught, advanced_options, earlier_kept, examples, help_anywhere,
+main(overview, first_commands, same_beginning, entries, ranks, replaced_not_taught, advanced_options, replaced_refused, examples, help_anywhere,
      reference, suggestions, spellings, durations, completion)

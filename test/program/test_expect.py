@@ -31,7 +31,7 @@ GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these 
 
 # The commands that connect, and take no client fingerprint.
 EXEMPT = {
-    'its operator names a file of its own': ['up', 'node', 'deploy', 'rotate', 'upgrade', 'retire', 'bridge sweep', 'bridge retire',
+    'its operator names a file of its own': ['up', 'deploy', 'rotate', 'upgrade', 'retire', 'bridge sweep', 'bridge retire',
                                              'searcher promote'],
     'no fingerprint covers ticket issuers': ['tickets request', 'tickets issue', 'tickets list', 'tickets revoke', 'tickets show'],
     'it uses the file in an agent directory': ['artifact put', 'artifact get', 'artifact rm'],

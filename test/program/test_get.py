@@ -1,4 +1,4 @@
-"""`get` gives what the earlier forms give, for every shape: test_get.py COALITION. Speaks TAP."""
+"""`get` reads every shape: test_get.py COALITION. Speaks TAP."""
 import contextlib
 import json
 import signal
@@ -46,26 +46,19 @@ def text(*words: object) -> str:
     return out
 
 
-def unordered(entries: list[dict[str, Any]]) -> list[str]:
-    return sorted(map(json.dumps, entries))
-
-
 def compare_shapes(up: Up) -> None:
     for shape, (_, words, key) in SHAPES.items():
-        new, old = ('get', up.dir, '--collection', shape), (up.dir, 'shelf', shape, shape)
+        new = 'get', up.dir, '--collection', shape
         refused(1, 'not there', *new, *key, *WAIT)
-        refused(1, 'not there', 'collection', 'get', *old, *key, *WAIT)
         version = change(up, shape, words)
         one = facts(*new, *key, *WAIT)
         assert one.pop('version') == int(version)
-        listed, earlier = facts(*new, '--reaches', version, *WAIT), facts('collection', 'list', *old, '--reaches', version, *WAIT)
-        assert one in earlier['entries'] and listed.keys() == earlier.keys() and listed['version'] == earlier['version']
-        assert unordered(listed['entries']) == unordered(earlier['entries']), (listed, earlier)
-        until(lambda: json.loads(run('collection', 'get', *old, *key, '--json', *WAIT)[1] or 'null') == one, 'the same entry')
+        listed = facts(*new, '--reaches', version, *WAIT)
+        assert one in listed['entries'] and listed['version'] == int(version), (one, listed)
 
 
 def shapes(folder: str) -> None:
-    """each shape gives the entries of `collection get` and `collection list`, and says what is absent"""
+    """each shape gives one entry or all, and says what is absent"""
     with shelf(folder) as up:
         compare_shapes(up)
         printed = {shape: text('get', up.dir, '--collection', shape) for shape in SHAPES}
@@ -85,50 +78,43 @@ def majority_trust(folder: str) -> None:
         compare_shapes(up)
 
 
-def watched(up: Up, shape: str, later: str, *commands: tuple[str, ...]) -> list[list[Any]]:
-    """What each command prints before and after one write."""
-    with contextlib.ExitStack() as stack:
-        watches = []
-        for words in commands:
-            watches.append(stack.enter_context(subprocess.Popen(
-                ['timeout', str(PATIENCE), PROGRAM, *words, '--json', '-n', '2', *WAIT], stdout=subprocess.PIPE, text=True)))
-            stack.callback(watches[-1].terminate)
-        first = [watch.stdout.readline() for watch in watches]
+def watched(up: Up, shape: str, later: str) -> list[Any]:
+    """The entries that --watch prints before and after one write."""
+    with subprocess.Popen(['timeout', str(PATIENCE), PROGRAM, 'get', up.dir, '--collection', shape, '--watch', '--snapshots', '--json',
+                           '-n', '2', *WAIT], stdout=subprocess.PIPE, text=True) as watch:
+        first = watch.stdout.readline()
         change(up, shape, later)
-        seen = [[json.loads(line) for line in (line, *watch.stdout)] for line, watch in zip(first, watches)]
-        assert [watch.wait() for watch in watches] == [0] * len(watches)
-        return seen
+        seen = [json.loads(line)['entries'] for line in (first, *watch.stdout)]
+    assert watch.returncode == 0
+    return seen
 
 
 def following(folder: str) -> None:
-    """--watch gives the versions of `collection watch`, and --stream the items of `stream tail`"""
+    """--watch gives each version, and --stream each item"""
     with shelf(folder) as up:
         for shape, (_, words, _) in SHAPES.items():
-            new, old = ([(v['version'], unordered(v['entries'])) for v in versions] for versions in watched(
-                up, shape, words, ('get', up.dir, '--collection', shape, '--watch', '--snapshots'),
-                ('collection', 'watch', up.dir, 'shelf', shape, shape)))
-            assert new == old and new[0][1] == [] and new[1][1], (shape, new, old)
+            before, after = watched(up, shape, words)
+            listed = facts('get', up.dir, '--collection', shape, '--reaches', 1, *WAIT)['entries']
+            assert before == [] and after and after == listed, (shape, before, after)
         assert text('get', up.dir, '--collection', 'vec', '--watch', '-n', 1) == 'version 1, 2 entries\n0\tz\n1\ty\n'
         change(up, 'stream', 'append one two')
-        for form in [], ['--json']:
-            items = text('get', up.dir, '--stream', 'stream', '--oldest', '-n', 2, *form)
-            assert items == text('stream', 'tail', up.dir, 'stream', '--oldest', '-n', 2, *form) and '"two"' in items
-        for words in ('get', up.dir, '--stream', 'stream'), ('stream', 'tail', up.dir, 'stream'):
-            assert run(*words, '--oldest', '-n', 3, '--timeout', 2)[0] == 3
+        items = 'get', up.dir, '--stream', 'stream', '--oldest', '-n'
+        assert text(*items, 2) == '1 "one"\n2 "two"\n' and facts(*items, 1, *WAIT) == {'index': 1, 'value': 'one'}
+        assert run(*items, 3, '--timeout', 2)[0] == 3
 
 
 def old_certificate(folder: str) -> None:
-    """--max-age lists a whole map while its certificate is recent, and refuses an old one as `map list` does"""
+    """--max-age lists a whole map while its certificate is recent, and refuses an old one"""
     with shelf(folder) as up:
         change(up, 'map', 'put a 1')
         assert text('get', up.dir, '--map', 'map', '--max-age', '1h') == 'a\t1\n'
         for member in list(up.members)[1:]:
             up.signal(member, signal.SIGSTOP)
         recent = '--max-age', '1s', '--timeout', '5'
-        earlier = until(lambda: (ran := run('map', 'list', up.dir, 'shelf', 'map', *recent))[0] != 0 and ' old' in ran[2][0] and ran,
+        aged = until(lambda: (ran := run('get', up.dir, '--map', 'map', '--stale', *recent))[0] != 0 and ' old' in ran[2][0] and ran,
                         'the certificate to age')
         for words in ('--map', 'map'), ('--collection', 'vec'), ('--collection', 'vec', '0'):
-            refused(earlier[0], ' old', 'get', up.dir, *words, '--stale', *recent)
+            refused(aged[0], ' old', 'get', up.dir, *words, '--stale', *recent)
         assert text('get', up.dir, '--collection', 'vec', '--stale') == ''
 
 
@@ -154,7 +140,7 @@ def mistakes(folder: str) -> None:
             'several maps': '',
         }.items():
             refused(2, part, 'get', up.dir, *line.split())
-        for words in ('get', up.dir, '--stream', 'stream'), ('get', up.dir, '--collection', 'set'), ('stream', 'tail', up.dir, 'stream'):
+        for words in ('get', up.dir, '--stream', 'stream'), ('get', up.dir, '--collection', 'set'):
             refused(2, 'does not have the expected fingerprint', *words, '--expect', '0' * 64)
 
 

@@ -106,8 +106,8 @@ def package(folder):
     """the Python package finds the library that was installed beside it"""
     env = python_environment()
     out = must(sys.executable, '-c',
-               'import mosaik; from mosaik import _library\nprint(_library._find())\n'
-               'with mosaik.Agent() as a: print(a.peer)', cwd=folder, env=env).split()
+               'import coalition; from coalition import _library\nprint(_library._find())\n'
+               'with coalition.Agent() as a: print(a.peer)', cwd=folder, env=env).split()
     assert out[0] == only('**/libmosaik_ffi.so') and len(out[1]) == 64, out
 
 
@@ -137,13 +137,6 @@ def package_elsewhere(folder):
             assert p.stdout.strip() == wanted, p
         else:
             assert 'libmosaik_ffi.so' in p.stderr and 'make install' in p.stderr and p.returncode, p
-
-
-def both_names(folder):
-    """`import coalition` and `import mosaik` give the same modules"""
-    must(sys.executable, '-c', 'import coalition.codec, mosaik; from coalition.agent import Agent\n'
-         'assert Agent is mosaik.Agent and coalition.codec is mosaik.codec',
-         cwd=folder, env=python_environment())
 
 
 def man_pages(folder):
@@ -220,4 +213,4 @@ def make_install(_):
 
 
 frame.main(install, make_install, headers, cplusplus, integrator, shelf, skeleton, package, package_is_searched, package_elsewhere,
-           both_names, man_pages, completion, samples, links, unit)
+           man_pages, completion, samples, links, unit)

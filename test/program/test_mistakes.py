@@ -21,7 +21,7 @@ def node(listen, files, *options):
     write('.', 'node.toml', f'key = "a.key"\nlisten = "{listen}"\ndir = "state"\n'
                             f'tickets = ["a.ticket"]\ncomponents = [{components}]\n')
     log = Path('log')
-    with log.open('w') as out, subprocess.Popen([PROGRAM, 'node', *options, 'node.toml'], stderr=out) as process:
+    with log.open('w') as out, subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', *options, 'node.toml'], stderr=out) as process:
         try:
             until(lambda: 'listens on' in log.read_text(), 'the node to start')
             yield log.read_text
@@ -51,10 +51,10 @@ def added_module(folder):
                               ('committee -c atlas', '`peers` answer')):
             until(lambda: text in run(*command.split(), 'new.toml', '-t', 1)[2][0], text)
         assert 'restore' not in log()
-    with node(listen, ['new.toml'], '--join') as log:
+    with node(listen, ['new.toml']) as log:
         until(lambda: f'holds state of another deployment ({old})' in log(), 'the warning')
         assert '`coalition deploy`' in log() and '`coalition tickets issue`' in log(), log()
-    with node(listen, ['old.toml', 'new.toml'], '--join') as log:
+    with node(listen, ['old.toml', 'new.toml']) as log:
         until(lambda: f'atlas@{old}: leading' in log(), 'the old state to be run again')
         assert f'atlas@{old} leading' in run('status', '--node', 'node.toml', '-t', PATIENCE)[1]
         assert 'holds state' not in log()

@@ -18,8 +18,8 @@ from frame import ROOT, facts, refused, run, write
 
 SUPERCHAIN = os.path.join(ROOT, 'examples', 'superchain.toml')
 FEED = os.path.join(ROOT, 'examples', 'price-feed.toml')
-COMMANDS = ('id derive stable-id freeze organism verify diff key deploy tickets up node status bind '
-            'atlas stream map handshake replay committee emulator').split()
+COMMANDS = ('id derive stable-id freeze organism verify diff key deploy tickets up status bind '
+            'atlas stream handshake replay committee emulator').split()
 
 
 def usage(folder):
@@ -63,7 +63,7 @@ def keys(folder):
     refused(2, 'text: not a ticket: offset 0', 'bind', SUPERCHAIN, '--ticket', text)
     node = write(folder, 'node.toml', 'key = "text"\nlisten = "127.0.0.1:0"\ndir = "state"\n'
                  'components = [{ file = "none", deployment = "none" }]\n')
-    refused(2, 'text: not a key file', 'node', node)
+    refused(2, 'text: not a key file', 'host', 'start', '--unsupervised', node)
 
 
 def kinds(folder):
@@ -81,11 +81,9 @@ def maps(folder):
     """an unknown component or map lists those there are, before anybody is asked"""
     local = write(folder, 'local.toml', 'schema_version = 1\ninstance_name = "x"\n[atlas]\n'
                   f'instance = "default"\nacl = []\ncommittee = ["{"05" * 32}@127.0.0.1:1"]\n')
-    for verb in ('get', 'list', 'watch'):
-        refused(1, 'no map named "card"; it has: cards',
-                'map', verb, local, 'atlas', 'card', '00')
-        refused(1, 'no such component in this coalition; it has: atlas',
-                'map', verb, local, 'oracle', 'cards', '00')
+    for words in ['00'], [], ['--watch']:
+        refused(2, 'no such map; choose one: --map cards', 'get', local, '-c', 'atlas', '--map', 'card', *words)
+        refused(1, 'no such component in this coalition; it has: atlas', 'get', local, '-c', 'oracle', '--map', 'cards', *words)
 
 
 def deadline(folder):
@@ -99,7 +97,6 @@ def deadline(folder):
         status, out, _ = run('bind', local, '--timeout', '300ms', *more)
         assert status == 3 and 'not reachable within 300 ms' in out, (status, out)
     refused(3, 'not reachable within', 'atlas', 'list', local, '--timeout', '300ms')
-    refused(3, 'not reachable within', 'atlas', 'list', local, 'surplus', '-H', 'unused', '--timeout', '300ms')
 
 
 def output(folder):
@@ -125,8 +122,7 @@ def words(folder):
 def hints(folder):
     """a wrong verb, id or folder is found before anybody is asked, with the hint"""
     none = os.path.join(folder, 'none')
-    for command, words in (('atlas', 'list, get, publish, watch, successor, set-operator or verify'), ('map', 'get, list or watch'),
-                           ('stream', 'tail or publish')):
+    for command, words in (('atlas', 'list, get, publish, watch, successor, set-operator or verify'), ('stream', 'publish')):
         refused(2, f'no command "foo"; expected {words}; see `coalition {command} --help`',
                 command, 'foo', SUPERCHAIN, 'a', *(['b'] if command != 'atlas' else []))
     atlas = 'see `coalition atlas get --help`'
@@ -136,7 +132,6 @@ def hints(folder):
     refused(2, 'see `coalition atlas publish --help`', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab',
             '--key', f'{folder}/hints.key')
     refused(2, 'none: No such file', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab' * 20, '--key', none)
-    refused(2, 'see `coalition map get --help`', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
     refused(2, '`coalition stream publish --help`', 'stream', 'publish')
     refused(2, '`coalition deploy --help`', 'deploy', SUPERCHAIN, '--component', 'x', '--key', none,
             '-o', none)
@@ -167,7 +162,7 @@ def locked(folder):
     os.mkdir(os.path.join(folder, 'state'))
     held = os.open(os.path.join(folder, 'state'), os.O_RDONLY)
     fcntl.flock(held, fcntl.LOCK_EX)
-    refused(1, 'state: the directory is in use by another process', 'node', node)
+    refused(1, 'state: the directory is in use by another process', 'host', 'start', '--unsupervised', node)
     os.close(held)
 
 
@@ -176,16 +171,16 @@ def components(folder):
     head = 'key = "k"\nlisten = "127.0.0.1:0"\ndir = "state"\ncomponents = [\n'
     for other in ('read_leases = true', 'private = true', 'source = "-"'):
         node = write(folder, 'node.toml', head + f'{{ file = "f", replica = true, {other} }}]\n')
-        refused(2, 'node.toml:5:1: replica = true and ' + other.split()[0], 'node', node)
+        refused(2, 'node.toml:5:1: replica = true and ' + other.split()[0], 'host', 'start', '--unsupervised', node)
     node = write(folder, 'node.toml', head + '{ file = "f" }, \n{ file = "f" }]\n')
-    refused(2, 'node.toml:6:1: "f" is among the components already', 'node', node)
+    refused(2, 'node.toml:6:1: "f" is among the components already', 'host', 'start', '--unsupervised', node)
     facts('key', 'new', os.path.join(folder, 'k'))
     with socket.create_server(('127.0.0.1', 0)) as taken:
         address = '127.0.0.1:%d' % taken.getsockname()[1]
         node = write(folder, 'node.toml', head.replace('127.0.0.1:0', address) + ']\n')
-        refused(1, f'listen: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'node', node)
+        refused(1, f'listen: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'host', 'start', '--unsupervised', node)
         node = write(folder, 'node.toml', f'http = "{address}"\n{head}]\n')
-        refused(1, f'http: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'node', node)
+        refused(1, f'http: cannot listen on {address}: Address already in use; stop the program that uses it, or change that key in {node}', 'host', 'start', '--unsupervised', node)
 
 
 def edited(folder):
@@ -209,7 +204,7 @@ def edited(folder):
 def folders(folder):
     """a folder stands for its node.toml, coalition.toml or local.toml"""
     write(folder, 'node.toml', 'colour = 1\n')
-    for command in (['node'], ['backup', '-o', Path(folder, 'copy')], ['bridge', 'sweep']):
+    for command in (['host', 'start', '--unsupervised'], ['backup', '-o', Path(folder, 'copy')], ['bridge', 'sweep']):
         refused(2, 'node.toml:1:', *command, folder)
     text = run('services', 'almanac', '--example')[1]
     file = write(folder, 'coalition.toml', text)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A project of `new organism` keeps its data and its pending timer through `rotate --keep-state` and `fork`.
+"""A project of `new organism` keeps its data and its pending timer through `rotate` and `fork`.
 
   LANGUAGE_OF_PROJECT=c|rust test_own_carry.py PROGRAM BUILD SANITIZERS CC...
 

@@ -129,7 +129,7 @@ def running(folder: str) -> None:
         assert any(PHRASE in log.read_text() for log in node.parent.glob('*log') if log.is_file())
         assert f'warning: acl: {PHRASE}' in program.run('status', '--node', node).out
     node.write_text(re.sub(r'(?m)^\[attest\].*$', f'[attest]\npublished = ["{emulator}/builds.json"]', node.read_text()))
-    with background('node', node):
+    with background('host', 'start', '--unsupervised', node):
         until(lambda: f'warning: published: {PHRASE}' in program.run('status', '--node', node).out, 'the warning')
 
 

@@ -55,7 +55,7 @@ def node_naming(folder, line=f'program = "{OTHER}"\n'):
 
 @contextlib.contextmanager
 def running(node):
-    with subprocess.Popen([PROGRAM, 'node', node], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as process:
+    with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', node], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as process:
         try:
             until(lambda: process.poll() is not None or run('call', SITE, 'total', '{"name": "ann"}')[0] == 0, 'the node to answer')
             yield
@@ -80,7 +80,7 @@ def create(folder):
 
 
 def host(folder):
-    """`host configure --program` writes a node that the stock `node`, `status` and `backup` work with"""
+    """`host configure --program` writes a node that the stock `host start`, `status` and `backup` work with"""
     NODE.mkdir()
     address = f'127.0.0.1:{frame.free_port()}'
     contact = facts('host', 'init', address, '--dir', NODE)['contact']
@@ -133,7 +133,7 @@ def node_record(folder):
     """a node's record works only for the program that was run, in its own folder, and for its own user"""
     node = node_naming(folder)
     assert run('handshake', node, cwd=folder)[0] == 2 and not ran_other()
-    assert run('node', node)[0] == 42 and ran_other()
+    assert run('host', 'start', '--unsupervised', node)[0] == 42 and ran_other()
     for words in ('handshake', node), ('atlas', 'list', node):
         assert run(*words, cwd=folder)[0] == 42 and ran_other()
     assert run('page', node)[0] != 42
@@ -147,9 +147,9 @@ def node_record(folder):
 def own_settings(folder):
     """the node's own file names the program, and the command line overrides it"""
     node = node_naming(folder, 'program = "../relative"\n')
-    refused(2, 'cannot run', 'node', node)
+    refused(2, 'cannot run', 'host', 'start', '--unsupervised', node)
     shutil.copy(OTHER, folder + '/relative')
-    assert run('node', node)[0] == 42 and ran_other()
+    assert run('host', 'start', '--unsupervised', node)[0] == 42 and ran_other()
     facts('backup', node, '-o', folder + '/a', '--program', OWN)
     must(OWN, 'backup', node, '-o', folder + '/b')
     assert not ran_other()
@@ -158,7 +158,7 @@ def own_settings(folder):
 def wrong_settings(folder):
     """a malformed `program` is an error, and one that names the stock program does not loop"""
     for n, value in enumerate(('[]', '""', '7', '["a", 1]', '"a\\u0000b"', json.dumps(['a'] * 9))):
-        refused(2, 'program must be', 'node', node_naming(f'{folder}/{n}', f'program = {value}\n'))
+        refused(2, 'program must be', 'host', 'start', '--unsupervised', node_naming(f'{folder}/{n}', f'program = {value}\n'))
     refused(2, 'unknown content type', 'backup', node_naming(folder, f'program = "{PROGRAM}"\n'), '-o', folder + '/saved')
 
 
@@ -166,7 +166,7 @@ def foreign_settings(folder):
     """a node file that others can write names no code"""
     node = node_naming(folder)
     os.chmod(node / 'node.toml', 0o666)
-    refused(2, 'writable by everybody', 'node', node)
+    refused(2, 'writable by everybody', 'host', 'start', '--unsupervised', node)
     os.chmod(node / 'node.toml', 0o644)
     try:
         os.chown(node / 'node.toml', os.getuid() + 1, -1)
@@ -180,8 +180,8 @@ def shared_files(folder):
     ran_other()
     line = f'program = "{OTHER}"\n'
     for text in line + FILE.read_text(), FILE.read_text() + line, line + 'schema_version = 1\ninstance_name = "c"\n':
-        for command in 'up', 'node', 'handshake', 'status':
-            assert run(command, write(folder, 'shared.toml', text), cwd=folder)[0] == 2
+        for command in 'up', 'host start --unsupervised', 'handshake', 'status':
+            assert run(*command.split(), write(folder, 'shared.toml', text), cwd=folder)[0] == 2
     # Nodes give out their config in the same neutral form.
     form = '# neutral-form: {'
     text = (SITE / 'handshake.json').read_text()
@@ -233,7 +233,7 @@ def backups(folder):
             saved, restored = place / f'{source.name}-saved', place / f'{source.name}-restored'
             facts('backup', source, '-o', saved, '--with-key', '--program', OWN)
             facts('restore', saved, '--check')
-            refused(2, 'part of a backup', 'node', saved / 'files' / inside)
+            refused(2, 'part of a backup', 'host', 'start', '--unsupervised', saved / 'files' / inside)
             refused(2, '--program', 'restore', saved, restored, '--accept-loss')
             assert not restored.exists()
             facts('restore', saved, restored, '--accept-loss', '--program', OWN)

@@ -116,7 +116,7 @@ layout = "Crate{kilos:u64,of:str}"
         assert (stock['kind'], stock['name'], stock['read']) == ('map', 'stock', 'admitted'), stock
         assert stock['retention']['oldest'] == 1, stock
         # with its file, the types need not be said
-        assert run('collection', 'get', file, 'shelf', 'map', 'stock', 'pears')[1] == '"pears" 2\n'
+        assert run('get', file, '-c', 'shelf', '--collection', 'stock', 'pears')[1] == '2\n'
         change_file(folder, 'more.toml', ('layout = "str>u64"', 'layout = "str>u64"' + more))
         status, said, _ = run('bind', orchard(folder, 'more.toml'))
         assert status == 0 and 'is not one of this component' in said.split('crates')[1], said
@@ -126,7 +126,7 @@ def absence_is_proven(folder):
     """a surface that is not there is no proof that a key is not"""
     with serving(folder):
         file = orchard(folder, 'shelf.toml')
-        get = 'collection', 'get', file, 'shelf', 'map'
+        get = 'get', file, '-c', 'shelf', '--shape', 'map', '--collection'
         refuses(1, 'pears: not there, and the committee proved it', *get, 'stock', 'pears')
         refuses(1, 'is not one of this component', *get, 'shelves', 'pears')
 
@@ -145,7 +145,7 @@ def what_runs_there(folder):
             bound = bound['coalitions'][0]['components'][0]
             assert bound['text'].startswith('shelf: not run by any member that can be'), bound
             assert bound['text'].endswith(why), (bound, why)
-            refuses(3, why, 'collection', 'list', file, 'shelf', 'map', 'stock')
+            refuses(3, why, 'get', file, '-c', 'shelf', '--collection', 'stock')
         for file, why in (other, 'and none runs it'), (after, 'file\'s: ' + organism):
             status, said, complained = run('status', file)
             assert (status, why in said) == (1, True), (status, said)

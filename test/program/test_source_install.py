@@ -30,7 +30,7 @@ def hook(tree, name, out, terminal=None, **env):
 def small_copy(folder, name):
     """The packaging files, with a tools/build that only counts its calls."""
     tree = Path(folder, name)
-    for part in 'tools/packages', 'tools/pinned', 'python/coalition', 'python/mosaik', 'rust/coalition':
+    for part in 'tools/packages', 'tools/pinned', 'python/coalition', 'rust/coalition':
         shutil.copytree(Path(ROOT, part), tree / part, ignore=shutil.ignore_patterns('target', '__pycache__'))
     for part in 'meson.build', 'LICENSE', 'tools/setup', 'tools/build', 'tools/check-toolchain':
         shutil.copy(Path(ROOT, part), tree / part)

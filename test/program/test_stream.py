@@ -25,7 +25,7 @@ class Lines:
     """A process whose lines are waited for, with a deadline."""
 
     def __init__(self, *args):
-        self.p = subprocess.Popen([PROGRAM, 'stream', *args], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        self.p = subprocess.Popen([PROGRAM, *args], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                   stderr=subprocess.PIPE)
         self.rest = {self.p.stdout: b'', self.p.stderr: b''}
 
@@ -55,18 +55,18 @@ def publish_and_tail(folder):
     """lines arrive in order; the producer is killed and comes back: said, and followed"""
     key, listen = os.path.join(folder, 'key'), f'127.0.0.1:{free_port()}'
     subprocess.run([PROGRAM, 'key', 'new', key], check=True, capture_output=True)
-    publisher = Lines('publish', '--surface', SURFACE, '--key', key, '--listen', listen)
+    publisher = Lines('stream', 'publish', '--surface', SURFACE, '--key', key, '--listen', listen)
     tail = None
     try:
         address = publisher.line(publisher.p.stdout)
         assert address.endswith('@' + listen), address
         for i in range(1, 4):
             publisher.say(f'line {i}')
-        tail = Lines('tail', '--from', address, '--surface', NAME, '--oldest')
+        tail = Lines('get', '--producer', address, '--stream', NAME, '--oldest')
         assert [tail.line(tail.p.stdout) for _ in range(3)] == ['1 line 1', '2 line 2', '3 line 3']
         publisher.kill()
         assert tail.line(tail.p.stderr).startswith('not subscribed: ')
-        publisher = Lines('publish', '--surface', SURFACE, '--key', key, '--listen', listen)
+        publisher = Lines('stream', 'publish', '--surface', SURFACE, '--key', key, '--listen', listen)
         assert publisher.line(publisher.p.stdout) == address
         for i in range(1, 6):
             publisher.say(f'again {i}')
@@ -83,11 +83,11 @@ def publish_and_tail(folder):
 
 def tail_json(folder):
     """one object an item, with the number and the bytes"""
-    publisher = Lines('publish', '--surface', SURFACE)
+    publisher = Lines('stream', 'publish', '--surface', SURFACE)
     try:
         address = publisher.line(publisher.p.stdout)
         publisher.say('abc')
-        p = subprocess.run([PROGRAM, 'stream', 'tail', '--from', address, '--surface', SURFACE, '--oldest', '-n', '1',
+        p = subprocess.run([PROGRAM, 'get', '--producer', address, '--stream', SURFACE, '--oldest', '-n', '1',
                             '--json', '--timeout', '60'], capture_output=True, text=True, timeout=DEADLINE)
         assert p.returncode == 0 and json.loads(p.stdout) == {'seq': 1, 'item': '616263'}, p.stdout + p.stderr
         get = 'get', '--producer', address, '--stream', NAME, '--oldest', '-n', 1, '--timeout', DEADLINE
@@ -100,18 +100,18 @@ def tail_json(folder):
 
 def reader_goes(folder):
     """a tail ends when its reader went, as of SIGPIPE, and when what it writes to is full"""
-    publisher = Lines('publish', '--surface', SURFACE)
+    publisher = Lines('stream', 'publish', '--surface', SURFACE)
     tail = None
     try:
         address = publisher.line(publisher.p.stdout)
         publisher.say('one')
-        tail = Lines('tail', '--from', address, '--surface', SURFACE, '--oldest')
+        tail = Lines('get', '--producer', address, '--stream', SURFACE, '--oldest')
         assert tail.line(tail.p.stdout) == '1 one'
         tail.p.stdout.close()
         publisher.say('two')
         assert tail.p.wait(DEADLINE) == -signal.SIGPIPE, tail.p.returncode
         with open('/dev/full', 'wb') as full:
-            p = subprocess.run([PROGRAM, 'stream', 'tail', '--from', address, '--surface', SURFACE, '--oldest'],
+            p = subprocess.run([PROGRAM, 'get', '--producer', address, '--stream', SURFACE, '--oldest'],
                                stdout=full, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
         assert (p.returncode, p.stderr) == (1, 'standard output: No space left on device\n'), p
         reading, writing = os.pipe()
@@ -148,12 +148,12 @@ def who_lags(folder):
     """status of a producer says who lags, one that is stopped, while the others have all; and of its memory"""
     del folder
     lines, size = 260, 60000  # more than its credit and what sockets hold, less than is retained
-    publisher = Lines('publish', '--surface', SURFACE)
+    publisher = Lines('stream', 'publish', '--surface', SURFACE)
     reads = stopped = None
     try:
         address = publisher.line(publisher.p.stdout)
         publisher.say('first')
-        reads, stopped = (Lines('tail', '--from', address, '--surface', SURFACE, '--oldest') for _ in range(2))
+        reads, stopped = (Lines('get', '--producer', address, '--stream', SURFACE, '--oldest') for _ in range(2))
         assert reads.line(reads.p.stdout) == stopped.line(stopped.p.stdout) == '1 first'
         stopped.p.send_signal(signal.SIGSTOP)
         began = time.monotonic()

@@ -75,7 +75,7 @@ def bare(folder, state):
     node = write(folder, 'node.toml', 'key = "k"\nlisten = "127.0.0.1:0"\n'
                  f'dir = "{state}"\ncomponents = []\n')
     os.mkdir(state)
-    process = subprocess.Popen([frame.PROGRAM, 'node', node], stderr=subprocess.DEVNULL)
+    process = subprocess.Popen([frame.PROGRAM, 'host', 'start', '--unsupervised', node], stderr=subprocess.DEVNULL)
     until(lambda: os.path.exists(os.path.join(state, 'log', 'key')), 'it to make a log')
     process.terminate()
     process.wait(PATIENCE)

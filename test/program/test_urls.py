@@ -59,7 +59,7 @@ def settings(folder):
                                           f'components = [{{ {where}, settings = "settings.toml" }}]\n')
         for url in BAD:
             write(folder, 'settings.toml', text % url)
-            assert_refused(key, 'node', node)
+            assert_refused(key, 'host', 'start', '--unsupervised', node)
 
 
 main(options, sources, settings)

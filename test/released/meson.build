@@ -24,7 +24,7 @@ foreach name, more : {'upgrade': [], 'upgrade_far': [wire], 'upgrade_hosts': []}
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, more],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
-foreach name : python_loads_library ? ['upgrade_four', 'upgrade_python'] : []
+foreach name : python_loads_library ? ['upgrade_four', 'upgrade_python', 'upgrade_units'] : []
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

@@ -56,6 +56,14 @@ def same(name, read):
         assert not wrong, f'{len(wrong)} differences: ' + '; '.join(wrong[:4])
 
 
+def same_entries(name, *where, ordered=False):
+    """The records have a map's or a set's entries in the order of their hashes."""
+    def place(entry):
+        return 0 if ordered else json.dumps(entry.get('key', entry.get('value')), sort_keys=True)
+    recorded[name].sort(key=place)
+    same(name, lambda: sorted(ask('get', *where, '--reaches', 1, *WAIT)['entries'], key=place))
+
+
 def until(look, what, seconds=PATIENCE):
     """A command that fails is repeated too."""
     def attempt():
@@ -239,11 +247,11 @@ def read_surfaces(folder, changing=()):
     for (component, kind, name), index in sorted(newest.items()):
         if index == 0 or name in changing:
             continue
-        where, title = (file_of(folder, component), component), f'{folder}: {component} {name}'
+        where, title = (file_of(folder, component), '-c', component), f'{folder}: {component} {name}'
         if kind == 'stream':
-            same(title, lambda: lines('stream', 'tail', *where, name, '--oldest', '-n', index, *WAIT))
+            same(title, lambda: lines('get', *where, '--stream', name, '--oldest', '-n', index, *WAIT))
         else:
-            same(title, lambda: ask('collection', 'list', *where, kind, name, *WAIT)['entries'])
+            same_entries(title, *where, '--collection', name, ordered=kind in ('vec', 'queue'))
 
 
 @contextlib.contextmanager
@@ -290,7 +298,7 @@ def at_dates(f, *judges):
 
 @contextlib.contextmanager
 def nodes(*folders, ready=None):
-    with together(*(started(PROGRAM, 'node', f'{folder}/node.toml') for folder in folders)) as logs:
+    with together(*(started(PROGRAM, 'host', 'start', '--unsupervised', f'{folder}/node.toml') for folder in folders)) as logs:
         for file in folders[:1] if ready is None else ready:
             until(lambda: [said() for said in logs] and run('committee', file, '--wait', '--timeout', 10), 'the committees', 2 * PATIENCE)
         yield lambda: ''.join(said() for said in logs)
@@ -427,7 +435,7 @@ def code(answer):
 
 @contextlib.contextmanager
 def hosting(*hosts, whole=True):
-    with together(*(started(PROGRAM, 'society', 'run', host) for host in hosts)) as logs:
+    with together(*(started(PROGRAM, 'host', 'start', '--unsupervised', host) for host in hosts)) as logs:
         if whole:
             until(lambda: [said() for said in logs] and run('committee', f'{hosts[0]}/coalition.toml', '--wait', '--timeout', 10), 'the hosts')
         yield lambda: ''.join(said() for said in logs)

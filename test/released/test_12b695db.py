@@ -14,7 +14,7 @@ from pathlib import Path
 
 from clocks import DAY
 from stored_bed import (WAIT, Client, ask, at_dates, call, code, dated, digest, exported, facts, holds, hosting, ids, is_out, join, lines,
-                        main, members, missing, noise, own_logs, reads, recorded, replayed, run, same, unharmed, until, up)
+                        main, members, missing, noise, own_logs, reads, recorded, replayed, run, same, same_entries, unharmed, until, up)
 
 FILES = {'offer.pdf': noise('offer', 1021) * 130, 'report.txt': 'Größe: all tests pass.\r\n'.encode()}  # three chunks, and one
 SECRET = 'The offer is 4200 €'
@@ -85,7 +85,7 @@ def as_it_was(f):
     for folder in *f['hosts'][:2], 'bob':
         same(f'members, as {folder} has them', lambda: members(folder))
     same('pinned keys', lambda: ask('agent', 'keys', 'alice'))
-    same('a proof is checked against the trust file', lambda: ask('trust', 'check', 'task.proof.json', 'team.trust', f['trust']))
+    same('a proof is checked against the trust file', lambda: ask('check', 'proof', 'task.proof.json', '--trust', 'team.trust', '--expect', f['trust']))
     with hosting(*f['hosts']) as said, Client('alice') as alice, Client('bob') as bob, Client('bob', '--worker', 'parser') as parser:
         until(lambda: alice('tasks') and bob('tasks'), 'the board')
         same('the list of tasks, by priority', lambda: [alice('tasks', state='all')['counts'], [{**row, 'last': 'last' in row} for row in alice.pages('tasks', state='all')]])
@@ -96,7 +96,7 @@ def as_it_was(f):
         stored_work('then', f, alice, bob)
         with holds('a new proof is checked against the old trust file'):
             Path('new.proof.json').write_text(json.dumps(bob.result('read', surface='board:finished', key=bob('tasks', task=t['done'])['id'])))
-            assert ask('trust', 'check', 'new.proof.json', 'team.trust', f['trust'])['valid']
+            assert ask('check', 'proof', 'new.proof.json', '--trust', 'team.trust', '--expect', f['trust'])['valid']
         with holds("a worker's stored `once` does not act again"):
             again = parser('post_task', once='by the parser', text='Found a bug')
             assert (again['task'], again['repeated']) == (t['by a worker'], True), again
@@ -214,13 +214,13 @@ def own_organism(program, third):
         return {Path(r['member']).name: {s['name']: s for s in r['surfaces']} for r in said['replays']}
 
     def entries(name):
-        return ask('collection', 'list', 'site', 'pledges', 'map', name, *WAIT)['entries']
+        return ask('get', 'site', '-c', 'pledges', '--collection', name, *WAIT)['entries']
 
     def then(_):
         with up(program, 'example.toml', '--dir', 'run') as urls:
             for name in f['maps']:
-                same(f'the stock program reads the map {name}', lambda: entries(name))
-            same('the stream', lambda: lines('stream', 'tail', 'site', 'pledges', 'added', '--oldest', '-n', f['added'], *WAIT))
+                same_entries(f'the stock program reads the map {name}', 'site', '--map', name)
+            same('the stream', lambda: lines('get', 'site', '-c', 'pledges', '--stream', 'added', '--oldest', '-n', f['added'], *WAIT))
             same('the published calls', lambda: lines('call', 'site', 'pledges'))
             same('a query', lambda: ask('call', 'site', 'pledges', 'total', '{"name": "ann"}', *WAIT))
             with holds('revision 1 is in force: a total is refused that revision 0 allowed'):
@@ -243,7 +243,7 @@ def own_organism(program, third):
                 until(lambda: 'a name has three letters' in pledge('x', 1000, status=None).stderr, 'revision 2')
             with holds('later: the stored timers run'):
                 until(lambda: not entries('recent'), 'the timers')
-            same('later: the totals', lambda: entries('totals'))
+            same_entries('later: the totals', 'site', '--map', 'totals')
 
     same('the ids', lambda: own('organism', 'example.toml'))
     same('replay', lambda: hashes('run'))

@@ -29,7 +29,7 @@ def newest(folder, surface):
 def goes_on(folder, component, surface):
     with holds(f'{folder}: {surface} goes on'):
         count = newest(folder, surface) + 2
-        items = lines('stream', 'tail', file_of(folder, component), component, surface, '--oldest', '-n', count, *WAIT)
+        items = lines('get', file_of(folder, component), '-c', component, '--stream', surface, '--oldest', '-n', count, *WAIT)
         assert len(items) == count, len(items)
 
 
@@ -51,10 +51,11 @@ def lattice():
         with holds('the seats open a new sealed order'):
             assert ask('lattice', 'send', 'run', 'c0ffee', '--raw', *WAIT)['slot'] > facts()['slot']
         same('bot: replay', lambda: replayed('bot'))
-        with started(PROGRAM, 'node', 'bot/node.toml') as said:
+        with started(PROGRAM, 'host', 'start', '--unsupervised', 'bot/node.toml') as said:
             until(lambda: 'listens on' in said(), 'the bot')
             same('bot: budget', lambda: ask('searcher', 'show', 'bot', *WAIT)['budget'])
-            same('bot: outcomes', lambda: ask('map', 'list', 'bot/coalition.toml', 'searcher', 'outcomes', *WAIT)['entries'])
+            same('bot: outcomes', lambda: [e | {'key': '{member}{slot:02x}'.format(**e['key'])}  # recorded as its encoding
+                                           for e in ask('get', 'bot/coalition.toml', '-c', 'searcher', '--map', 'outcomes', *WAIT)['entries']])
     same('bot: kept views', lambda: ask('searcher', 'backtest', 'bot'))
 
 
@@ -231,7 +232,7 @@ def map_():
             '--then', 'stream', 'news', 'append', 'later', '--then', 'vec', 'steps', 'push-back', 'later', '--then', 'map', 'stock', 'get', 'pears', *WAIT))
         with holds('a once stays written'):
             run('collection', 'write', *where, 'once', 'genesis', 'write', 'second', *WAIT, status=None)
-            assert ask('collection', 'get', *where, 'once', 'genesis', *WAIT)['value'] == 'first'
+            assert ask('get', where[0], '-c', where[1], '--shape', 'once', '--collection', 'genesis', *WAIT)['value'] == 'first'
         with holds('a saved cursor resumes'):
             with coalition.Agent() as agent:
                 bond = agent.bind_file('run').wait(PATIENCE)
@@ -255,7 +256,7 @@ def backup():
     with contextlib.ExitStack() as stack:
         for member, more in (2, ()), (3, ()), (1, ('--accept-loss', *WAIT)):
             run('restore', f'monday-{member}', f'run/work-{member}', *more)
-            said = stack.enter_context(started(PROGRAM, 'node', f'run/work-{member}/node.toml'))
+            said = stack.enter_context(started(PROGRAM, 'host', 'start', '--unsupervised', f'run/work-{member}/node.toml'))
             until(lambda: 'listens on' in said(), 'the node')
         with holds('the committee recovers'):
             until(lambda: run('committee', 'run/work.toml', '--recover', '--accept-loss', '--key', 'run/operator.key', *WAIT), 'the recovery')

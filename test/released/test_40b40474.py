@@ -21,7 +21,7 @@ from tap import PATIENCE
 
 def admit(f):
     """The rotation that was proposed, and that one of three owners had agreed to."""
-    return 'rotate', 'north', '--component', 'berths', '--admit', f['writer'], '--keep-state', '--key', 'south.key', '-o', 'august'
+    return 'rotate', 'north', '--component', 'berths', '--admit', f['writer'], '--key', 'south.key', '-o', 'august'
 
 
 def operators_then(f):
@@ -43,7 +43,7 @@ def operators_then(f):
         with holds('the key of the replaced host does not write'):
             assert pledge('site', 'ann', 2, 'east-old/node.key', status=None).returncode != 0
         with holds('a repeat of the finished rotation changes nothing'):
-            run('rotate', 'north', '--component', 'pledges', '--admit', f['writer'], '--keep-state', '--key', 'south.key', '-o', 'july', *WAIT)
+            run('rotate', 'north', '--component', 'pledges', '--admit', f['writer'], '--key', 'south.key', '-o', 'july', *WAIT)
             assert total('site', 'ann') == before + 1
         with nodes('west', ready=()), holds('one more consent seats the host that had asked to join, and not the refused one'):
             agree('south', f['join'])
@@ -143,7 +143,7 @@ def native_organism():
     def then(f):
         with up((sys.executable, 'bank.py'), 'bank.toml', '--dir', 'run') as urls:
             same('the stock program reads values with added fields and variants', lambda: entries('site', 'bank', 'accounts'))
-            same('the stream', lambda: lines('stream', 'tail', 'site', 'bank', 'events', '--oldest', '-n', f['events'], *WAIT))
+            same('the stream', lambda: lines('get', 'site', '-c', 'bank', '--stream', 'events', '--oldest', '-n', f['events'], *WAIT))
             same('the published calls', lambda: lines('call', 'site', 'bank'))
             with holds('revision 1 is still in force'):
                 assert bank('show_revision') == 1
@@ -355,7 +355,7 @@ def society():
     for host in f['hosts']:
         same(f'{host}: replay', lambda: replayed(host))
     same("a stopped host's archive", lambda: lines('society', 'archive', 'carol', '--task', f['tasks']['archived']))
-    same('a proof from before the erasure verifies', lambda: ask('trust', 'check', 'task.proof.json', 'team.trust', f['trust']))
+    same('a proof from before the erasure verifies', lambda: ask('check', 'proof', 'task.proof.json', '--trust', 'team.trust', '--expect', f['trust']))
     at_dates(f, ('then', 60, society_then), ('today', 40 * DAY, society_today))
 
 

@@ -117,7 +117,7 @@ def writers(file='site'):
 
 
 def raise_limit(limit, folder):
-    return 'rotate', 'north', f'pledges-{limit}.toml', '--propose', '--keep-state', '--key', 'new-operator.key', '-o', folder, '--detach'
+    return 'rotate', 'north', f'pledges-{limit}.toml', '--propose', '--key', 'new-operator.key', '-o', folder, '--detach'
 
 
 def changes_then(f):
@@ -289,7 +289,7 @@ def http_then(f):
         same('a command, and its repeat', lambda: [request('/v1/shop/calls/Add', {'name': 'zoe', 'amount': '5'}, Idempotency_Key='order-18') for _ in 'ab'])
         with holds('a new proof verifies'):
             Path('new.json').write_text(json.dumps(request('/v1/shop/maps/items?prefix=tea/&proof=true')[1]))
-            assert ask('trust', 'check', 'new.json', 'shop.trust', f['trust'])['valid']
+            assert ask('check', 'proof', 'new.json', '--trust', 'shop.trust', '--expect', f['trust'])['valid']
         with holds('a handshake that is written again has the same pins'):
             run('handshake', 'run', '--program', 'shop.py', '-o', 'again')
             assert pick(json.loads(Path('again/handshake.json').read_text()), *f['pins']) == f['pins']
@@ -313,7 +313,7 @@ def web():
     f = facts()
     same('replay', lambda: own_replay('shop.py', 'run'))
     for file in 'entry.json', 'page.json', 'items.json':
-        same(f'the saved answer {file} verifies', lambda: ask('trust', 'check', file, 'shop.trust', f['trust']))
+        same(f'the saved answer {file} verifies', lambda: ask('check', 'proof', file, '--trust', 'shop.trust', '--expect', f['trust']))
     at_dates(f, ('then', 60, http_then), ('today', 40 * DAY, http_today))
 
 

@@ -38,7 +38,7 @@ def as_it_was(f):
     t = f['tasks']
     same('members', lambda: members('team'))
     same("members, as an agent's home has them", lambda: members('bob'))
-    same('a saved answer is verified offline', lambda: ask('check', 'answer', 'answer.json', '--file', 'bob/coalition.toml'))
+    same('a saved answer is verified offline', lambda: ask('check', 'proof', 'answer.json', '--trust', 'bob/coalition.toml'))
     with hosting(*f['hosts']) as said, Client('alice') as alice, Client('bob') as bob:
         until(lambda: alice('tasks') and bob('tasks'), 'the board')
         same('the list of tasks', lambda: [alice('tasks', state='all')['counts'], alice.pages('tasks', state='all')])
@@ -126,7 +126,7 @@ def four_hosts():
 
 
 def nodes(names, *options):
-    return together(*(started(PROGRAM, 'node', f'{name}/node.toml', *options) for name in names))
+    return together(*(started(PROGRAM, 'host', 'start', '--unsupervised', f'{name}/node.toml', *options) for name in names))
 
 
 def roster(file):
@@ -164,7 +164,7 @@ def majority():
             for keys in ('--key', 'operator.key'), keys_of('acd'):
                 assert run('committee', file, '--remove', f['peers']['a'], *keys, '--timeout', 5, status=None).returncode != 0
             assert roster(file)['epoch'] == recorded['the roster and its trust']['epoch']
-        with holds('three owners seat a new member, which takes up the old history'), nodes('g', '--join'):
+        with holds('three owners seat a new member, which takes up the old history'), nodes('g'):
             run('committee', file, '--add', f['peers']['g'], *keys_of('bef'), *WAIT)
             assert f['peers']['g'] in str(roster(file)['roster'])
             run('put', file, 'five', 'members', *writer)

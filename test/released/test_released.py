@@ -115,7 +115,7 @@ def run_goes_on(folder):
     count, began_ms = before['EUR/USD']['index'] + 3, time.time() * 1000
     with coalition_up(folder) as up:
         cards = ask('atlas', 'list', up.file)['cards']
-        lines = checked('stream', 'tail', up.file, 'oracle', 'EUR/USD', '--oldest', '-n', str(count),
+        lines = checked('get', up.file, '-c', 'oracle', '--stream', 'EUR/USD', '--oldest', '-n', str(count),
                         '--json').splitlines()
     assert len(cards) == CARDS and all(bytes.fromhex(c['signature']) in stored for c in cards), cards
     assert replayed(folder)['cards'] == before['cards']

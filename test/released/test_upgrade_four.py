@@ -69,7 +69,8 @@ class Hosts:
 
     def start(self, host, build, *options):
         with open(f'{host}.log', 'a') as log:
-            self.processes[host] = subprocess.Popen([sys.executable, 'counter.py', 'node', f'{host}/node.toml', *options],
+            # As a supervisor of the release starts it.
+            self.processes[host] = subprocess.Popen([sys.executable, 'counter.py', 'node', '--join', '--renew-tickets', f'{host}/node.toml', *options],
                                                     env=self.environment(build), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def replace(self, host, build):

@@ -99,7 +99,7 @@ def seats(s):
     until(lambda: sizes() == {4}, 'four hosts')
     s.start(old, 'dave')
     for host in HOSTS:
-        must(s.programs[host], 'society', 'remove', host, 'erin', '--host')
+        must(s.programs[host], 'host', 'remove', host, 'erin')
     until(lambda: sizes() == {3}, 'three hosts')
     s.stop('erin')
     s.work('After two changes of hosts')

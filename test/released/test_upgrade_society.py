@@ -72,7 +72,7 @@ class Society:
         return self.server.do('bob', *words)
 
     def start(self):
-        self.laptop.start('ready', 'society', 'run', 'team')
+        self.laptop.start('ready', 'host', 'start', '--unsupervised', 'team')
         self.server.start('running', 'agent', 'run', 'bob')
 
     def stop(self):

@@ -133,7 +133,7 @@ class Site(contextlib.ExitStack):
         self.news = last
 
     def tail(self, stream: str, count: int) -> list[str]:
-        return self.do('stream', 'tail', self.up.dir, stream, '--oldest', '-n', count).splitlines()
+        return self.do('get', self.up.dir, '--stream', stream, '--oldest', '-n', count).splitlines()
 
     def check(self, *excerpts: str, stream: str = 'news') -> subprocess.CompletedProcess[str]:
         return gateway('check', '--trust', self.up.dir, stream, given='\n'.join(excerpts))

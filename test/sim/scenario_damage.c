@@ -63,7 +63,7 @@ static void note_blank(struct cluster *c, unsigned i)
     }
 }
 
-/* What `coalition node --set-aside` does. */
+/* What `host start --set-aside` does. */
 static void set_aside(struct cluster *c, unsigned i)
 {
     struct mk_buf kept = {0};

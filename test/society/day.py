@@ -13,7 +13,7 @@ import sys
 import time
 import tomllib
 
-import mosaik
+import coalition
 from bridge_bed import isolate
 from day_bed import Everything, Traffic
 from harbour import Harbour
@@ -58,7 +58,7 @@ def driven(story):
                 runs[job.__name__] += 1
                 try:
                     job()
-                except (AssertionError, mosaik.MosaikError, subprocess.TimeoutExpired) as error:
+                except (AssertionError, coalition.MosaikError, subprocess.TimeoutExpired) as error:
                     failures[job.__name__] += 1
                     note(f'{time.strftime("%H:%M")} {job.__name__}: {" ".join(str(error).split())[:300]}')
             time.sleep(max(0, min(end, began + ROUND_S) - time.monotonic()))

@@ -2,14 +2,14 @@
 import secrets
 import time
 
-import mosaik
+import coalition
 from exchange_replay import Exchange
 from live_bed import ask
-from mosaik.board import Board
-from mosaik.intents import Intents
-from mosaik.layout import type_of
-from mosaik.voice import Voice
-from society_bed import NAME, Society, coalition
+from coalition.board import Board
+from coalition.intents import Intents
+from coalition.layout import type_of
+from coalition.voice import Voice
+from society_bed import NAME, Society, coalition as cli
 from tap import PATIENCE, free_ports
 
 BEAT_S = 10
@@ -85,12 +85,12 @@ class Traffic:
     def __init__(self, society):
         self.s = society
         self.voices = [self.voice(name) for name in ('left', 'right')]
-        coalition('fabric', 'collateral', society.up.organism(f'{NAME}.fabric'), '--docs', *society.tdx.glob('collateral/*'))
+        cli('fabric', 'collateral', society.up.organism(f'{NAME}.fabric'), '--docs', *society.tdx.glob('collateral/*'))
         self.jobs = [self.announce, self.speak, self.work, self.hold, self.attest, self.intend, self.consult]
 
     def voice(self, name):
         s = self.s
-        agent = s.enter_context(mosaik.Agent(key=mosaik.new_key(), dir=s.home / name, listen='127.0.0.1:0', components=True))
+        agent = s.enter_context(coalition.Agent(key=coalition.new_key(), dir=s.home / name, listen='127.0.0.1:0', components=True))
         voice, record = Voice(agent, name, 'opinions'), s.home / f'{name}.deployment'
         record.write_bytes(voice.record)
         s.enter_context(agent.bind_file(s.file, 'vote'))  # observers find the agent through a bond
@@ -100,7 +100,7 @@ class Traffic:
 
     def announce(self):
         s = self.s
-        coalition('atlas', 'publish', s.file, '--member', s.lattice_id, '--key', s.up.key, '--hint', f'slot:{s.slot()}')
+        cli('atlas', 'publish', s.file, '--member', s.lattice_id, '--key', s.up.key, '--hint', f'slot:{s.slot()}')
 
     def speak(self):
         subject = secrets.token_hex(32)
@@ -110,12 +110,12 @@ class Traffic:
                       layer='archive', reference=b'', timeout=PATIENCE)
 
     def work(self):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             board = Board(agent.bind_file(self.s.file, 'board'), PATIENCE)
             board.claim(board.post(b'Count the ships.')).done(b'Seven.')
 
     def hold(self):
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             bond = agent.bind_file(self.s.file, 'workspace').wait(PATIENCE)
             until_ms = bond.time_ms(bond.surface('holds'), PATIENCE) + HOUR_MS
             take = {'names': [f'docks/{secrets.token_hex(8)}'], 'until_ms': until_ms}
@@ -123,11 +123,11 @@ class Traffic:
 
     def attest(self):
         s = self.s
-        coalition('fabric', 'claim', s.up.organism(f'{NAME}.fabric'), '--key', s.steward, '--attest', s.tdx / 'attest.toml')
+        cli('fabric', 'claim', s.up.organism(f'{NAME}.fabric'), '--key', s.steward, '--attest', s.tdx / 'attest.toml')
 
     def intend(self):
         user, deadline = secrets.token_hex(32), int(time.time() * 1000) + HOUR_MS
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             Intents(agent.bind_file(self.s.file, 'intents').wait(PATIENCE), PATIENCE).publish({
                 'user': user, 'nonce': 1, 'open_deadline': deadline, 'fill_deadline': deadline + 1, 'max_spent': [],
                 'min_received': [{'token': user, 'amount': 1, 'recipient': user, 'chain_id': self.s.chain.chain_id}],
@@ -136,6 +136,6 @@ class Traffic:
     def consult(self):
         """Buys a coupon at the broker's market, and spends it."""
         s, wallet = self.s, ('--wallet', self.s.home / 'coupons')
-        lot = coalition('broker', 'sell', s.file, '--price', 0, '--for', f'{s.slot_s}s', '--key', s.broker / 'seats/operator-1.key')
-        coalition('broker', 'buy', s.file, '--lot', lot['lot'], '--price', 0, '--count', 1, '--key', s.steward, *wallet)
-        assert coalition('broker', 'ask', s.file, 'ships seven', *wallet)['text'] == 'seven ships'
+        lot = cli('broker', 'sell', s.file, '--price', 0, '--for', f'{s.slot_s}s', '--key', s.broker / 'seats/operator-1.key')
+        cli('broker', 'buy', s.file, '--lot', lot['lot'], '--price', 0, '--count', 1, '--key', s.steward, *wallet)
+        assert cli('broker', 'ask', s.file, 'ships seven', *wallet)['text'] == 'seven ships'

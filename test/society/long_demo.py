@@ -66,7 +66,7 @@ def whole(folder):
         agents = [f'--with={file}' for file in (*home.glob('*/agent.toml'), home / 'alpha/searcher.toml')]
         for proof in proofs:
             saved = write(home, 'saved.json', fetch(f'{url}proofs/{proof["file"]}')[1])
-            signers = facts('check', 'answer', saved, '--file', home / 'state', *agents)['signers']
+            signers = facts('check', 'proof', saved, '--trust', home / 'state', *agents)['signers']
             assert signers == sorted(peers[name] for name in proof['signers']) and proof['ref'] in said, proof
         for path in '', 'page.js', 'page.css', 'lattice', 'tally.json', 'society', 'society.json':
             assert fetch(url + path)[0] == 200, path

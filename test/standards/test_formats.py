@@ -144,7 +144,7 @@ def test_json():
     assert facts('handshake', coalition('a'), '-o', latin + 's')['files'][0] == 'caf\ufffds/a.html'
     for shift in '', 'x':
         path = shift + '/'.join(['é' * 100] * 4)
-        p = subprocess.run([PROGRAM, 'node', path, '--log', 'json'], capture_output=True)
+        p = subprocess.run([PROGRAM, 'host', 'start', '--unsupervised', path, '--log', 'json'], capture_output=True)
         assert 'é' * 100 in p.stderr.decode(), p
 
 

@@ -19,7 +19,7 @@ class Owner(Machine):
         self.gateway = None
 
     def start_host(self):
-        ran = self.run('coalition', 'society', 'start', 'team')
+        ran = self.run('coalition', 'host', 'start', 'team')
         assert ran.status in (0, 3), ran  # 3: it waits for the others
 
     def start_gateway(self):
@@ -154,7 +154,7 @@ class Team:
 
     def publish_address(self, owner):
         if 'restart' in owner.coalition('society', 'address', 'team', '--at', owner.address).lower():
-            owner.coalition('society', 'stop', 'team')
+            owner.coalition('host', 'stop', 'team')
             owner.start_host()
 
     def disk_fills(self):
@@ -180,7 +180,7 @@ class Team:
         self.owners.remove(leaver)
         self.anyone().coalition('society', 'remove', 'team', leaver.name)
         for owner in self.owners:
-            owner.coalition('society', 'remove', 'team', leaver.seat, '--host')
+            owner.coalition('host', 'remove', 'team', leaver.seat)
         self.wait_for_hosts()
         self.pass_days(2)
         newcomer = Owner(self.network, f'owner{next(self.numbers)}', self.wheel, leaver.is_laptop)

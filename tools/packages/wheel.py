@@ -20,15 +20,9 @@ SCRIPT = f'{STEM}.data/scripts/coalition'
 
 
 def python_files() -> dict[str, bytes]:
-    """Here the alias `mosaik` is a single file.
-
-    An unrelated published package owns the folder mosaik/. A single file mosaik.py overwrites
-    nothing of it, and Python prefers the folder where both are installed.
-    """
     top = ROOT / 'python'
-    files = {str(path.relative_to(top)): path.read_bytes() for path in files_below(top / 'coalition')
-             if path.suffix in ('.py', '.pyi', '.typed')}
-    return {**files, 'mosaik.py': (top / 'mosaik/__init__.py').read_bytes()}
+    return {str(path.relative_to(top)): path.read_bytes() for path in files_below(top / 'coalition')
+            if path.suffix in ('.py', '.pyi', '.typed')}
 
 
 def crate_files() -> dict[str, bytes]:

@@ -184,7 +184,7 @@ def others_verify(team):
         assert do(team, 'new', 'tasks', '--task', task['ref'])['untrusted']['text'] == text
         save_proof(team, 'new', task['ref'], 'after.json')
         for file in 'before.json', 'after.json':
-            team.does('check', 'answer', file, '--file', 'new/coalition.toml')
+            team.does('check', 'proof', file, '--trust', 'new/coalition.toml')
     neighbour = do(team, 'new', 'tasks', '--task', 'bd-1')
     assert neighbour['archived'] and neighbour['untrusted']['result'] == 'Result 1', neighbour
     assert do(team, 'new', 'tasks', '--task', team.taken['ref'])['task'] == team.task

@@ -235,38 +235,6 @@ static int service_card(struct coa_tool *t)
     return 0;
 }
 
-static int service_check_answer(struct coa_tool *t)
-{
-    struct door_options o = {coa_tool_word(t, "--file", 0), .offline = true};
-    const char *path = coa_tool_word(t, "RESULT", 0);
-    struct mk_fault fault;
-    struct mk_bytes text;
-    int rv, status = coa_tool_read(t, path, false, &text);
-    struct door *d = NULL;
-    struct mk_buf line = {0};
-    json_t *answer, *verdict;
-
-    if (status == 0)
-        status = service_open(t, &d, o);
-    if (status != 0)
-        return status;
-    answer = door_parse(text);
-    if (answer == NULL)
-        answer = web_parse(text, &fault); /* it names the line */
-    rv = answer != NULL ? door_answer_check(&d->catalog, &verdict, answer, &fault) : MK_EMALFORMED;
-    json_decref(answer);
-    door_close(d);
-    if (rv != 0)
-        return coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
-    if (t->json)
-        web_dump(&line, verdict, 0);
-    else
-        door_answer_describe(&line, verdict);
-    coa_tool_print_buf(t, &line);
-    json_decref(verdict);
-    return 0;
-}
-
 static int service_check_trial(struct coa_tool *t)
 {
     const struct door_options o = {coa_tool_word(t, "--file", 0),
@@ -477,8 +445,6 @@ static const char *const artifact_help[] = {HELP_ARTIFACT, NULL};
 static const char *const artifact_rm_help[] = {
     "--missing-ok: Succeed also if the agent has no copy", HELP_ARTIFACT, NULL};
 static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
-static const char *const answer_help[] = {"--file: The coalition whose committees you trust",
-                                          HELP_WITH, NULL};
 static const char *const check_card_help[] = {"--file: The coalition that must list the signer",
                                               NULL};
 static const char *const trial_help[] = {
@@ -582,9 +548,6 @@ static const struct coa_command commands[] = {
      "It fails if the agent has none. The copies of other members stay; an admin can remove them "
      "with `agent erase --attachment`.",
      NULL, service_rm, artifact_rm_help, true},
-    {"check answer", "RESULT --file COALITION [--with FILE...]",
-     "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
-     service_check_answer, answer_help, true},
     {"check card", "URL [--file COALITION]", "Check that a gateway has the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},
     {"check trial",

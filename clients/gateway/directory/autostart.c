@@ -70,11 +70,10 @@ bool door_autostart_remove(const char *dir)
     return removed;
 }
 
-/* The program may be of an earlier release, so this is the form that all of them have. */
 static void autostart_resume_entry(json_t *entry)
 {
     const char *dir = web_get_text(entry, "dir"), *program = web_get_text(entry, "program");
-    const char *argv[] = {program, "society", "start", dir, "--resume", "--timeout", "2", NULL};
+    const char *argv[] = {program, "host", "start", dir, "--resume", "--timeout", "2", NULL};
     struct mk_buf ignored = {0}; /* the host has its own log */
 
     if (access(program, X_OK) != 0)

@@ -6,11 +6,9 @@
 import asyncio
 import contextlib
 import functools
-import importlib
 import json
 import os
 import pathlib
-import pkgutil
 import re
 import select
 import signal
@@ -36,17 +34,7 @@ def agent(bed, **options):
     return Agent(bed.file, timeout=PATIENCE, **options)
 
 
-def names(_):
-    """every module is the same under both names of the package"""
-    for module in pkgutil.iter_modules(coalition.__path__):
-        assert importlib.import_module('coalition.' + module.name) is importlib.import_module('mosaik.' + module.name)
-    with raises(ModuleNotFoundError, 'coalition.nothing'):
-        importlib.import_module('coalition.nothing')
-    assert coalition.codec.layout('A{n:u8}').encode({'n': 7}) == b'\7'
-
-
-@asynchronous
-async def reads(bed):
+def reads(bed):
     """streams and maps are followed, a wait can be cancelled, and refs are the door's"""
     async with agent(bed) as me:
         with raises(asyncio.TimeoutError, ''):
@@ -131,7 +119,7 @@ def start_replica(bed, role, source):
     peer, port = ask('key', 'new', str(bed.folder / f'{role}.key'))['peer'], free_port()
     node = bed.write('replica.toml', f'key = "{role}.key"\ndir = "{role}"\nlisten = "127.0.0.1:{port}"\n'
                                      f'components = [{{ {source}, replica = true }}]\n')
-    return Child(PROGRAM, 'node', node), f'--through={role}={peer}@127.0.0.1:{port}'
+    return Child(PROGRAM, 'host', 'start', '--unsupervised', node), f'--through={role}={peer}@127.0.0.1:{port}'
 
 
 def busy_replica(bed):
@@ -270,5 +258,5 @@ def forks(bed):
         coalition.Agent(key=bytes(32), dir=folder, listen=address, components=True).close()
 
 
-play_in_society(names, reads, acts, long_journals, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
+play_in_society(reads, acts, long_journals, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
                 descriptor, forks, interrupted)

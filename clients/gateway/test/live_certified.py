@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import mosaik
+import coalition
 from bank_bed import QUERIES, SUMS, found, transfers, until_the_liar_is_asked
 from bank_organism import ACCOUNTS, EACH, FEW, MANY
 from door_bed import Door, WebDoor
@@ -136,7 +136,7 @@ def one_moment(_: Hosts) -> None:
         assert g.get(f'{BANK}/maps/{path}', **query, **inside) == old != g.get(f'{BANK}/maps/{path}', **query)
         assert old['index'] == begun['indexes'][path.partition('/')[0]]
         Path('saved.json').write_text(json.dumps(g.get(f'{BANK}/maps/{path}', **query, **inside, proof='true')), encoding='utf-8')
-        must('check', 'answer', 'saved.json', '--file', 'site')
+        must('check', 'proof', 'saved.json', '--trust', 'site')
     within = f'transaction={begun["transaction"]}'
     assert g.ask(f'{BANK}/maps/plain/entry/{FEW}?{within}') == (404, 'not_found')
     assert g.ask(f'{BANK}/maps/plain?{within}') == (400, 'argument')
@@ -184,7 +184,7 @@ def a_change_is_flagged(_: Hosts) -> None:
         with g.open(f'{BANK}/maps/{name}?limit=1&proof&after={first["next"]}') as response:
             assert response.getheader('Index-Changed') == 'true'
             Path('saved.json').write_bytes(response.read())
-        must('check', 'answer', 'saved.json', '--file', 'site')
+        must('check', 'proof', 'saved.json', '--trust', 'site')
     with Door('site', '--home', 'alice') as door:
         arguments = {'surface': 'bank:ledger', 'after': door.tool('read', surface='bank:ledger')['next']}
         transfer()
@@ -211,16 +211,16 @@ def bounds(h: Hosts) -> None:
 
 def callers(_: Hosts) -> None:
     """a caller can neither use another's transaction nor take all of them"""
-    key = mosaik.new_key()
-    public = base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=')
+    key = coalition.new_key()
+    public = base64.urlsafe_b64encode(bytes.fromhex(coalition.peer_of(key))).decode().rstrip('=')
     Path('issuer.jwk').write_text(json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}), encoding='utf-8')
-    with WebDoor('site', '--home', 'alice', '--issuer', 'issuer.jwk', '--auth-server', 'https://id.example') as door, mosaik.Agent() as agent:
+    with WebDoor('site', '--home', 'alice', '--issuer', 'issuer.jwk', '--auth-server', 'https://id.example') as door, coalition.Agent() as agent:
         shared = Gateway()
         shared.said = {'url': door.url}
 
         def ask(subject: str, path: str, body: bytes | None = None) -> tuple[int, Any]:
             claims = {'aud': door.url, 'exp': int(time.time()) + 3600, 'scope': 'read', 'sub': subject}
-            shared.token = mosaik.issue_jwt(agent, key, claims)
+            shared.token = coalition.issue_jwt(agent, key, claims)
             return shared.ask(f'{BANK}/{path}', body)
 
         def reads(subject: str, transaction: str) -> bool:

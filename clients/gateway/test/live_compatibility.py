@@ -126,7 +126,7 @@ def answers(up):
         to, author, cited = fields()
         assert (to, author) == (ask('stable-id', name)['member_id'], peer) and cited['clock'] > 0
         Path(home, 'answer').write_text(json.dumps(door.call('verify', {'ref': done['ref']})))
-        checked('check', 'answer', f'{home}/answer', '--file', up.file)
+        checked('check', 'proof', f'{home}/answer', '--trust', up.file)
         assert ask('agent', 'do', home, 'verify', done['ref'], '--timeout', str(PATIENCE))['items'][0]['untrusted']['author'] == name
         change(home, AS_0_3)
         assert fields() == (name, name, task)

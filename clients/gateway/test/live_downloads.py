@@ -40,7 +40,7 @@ class Team:
         self.home = self.wan.dir / 'bob'
         self.copies = self.home / 'state/copies'
         self.does('ann', 'society', 'new', 'team', '--at', self.wan.ip['ann'])
-        self.wan.start('ann', PROGRAM, 'society', 'run', 'team')
+        self.wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
         self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
         self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
@@ -167,7 +167,7 @@ def refs_and_proofs():
     with Door(None, '--home', str(t.home), under=t.wan.command('bob')) as bob:
         answer = bob.call('read', {'surface': 'memory:notes', 'key': 'note1'})
         (t.wan.dir / 'answer.json').write_text(json.dumps(answer))
-        t.does('bob', 'check', 'answer', 'answer.json', '--file', 'bob/coalition.toml')
+        t.does('bob', 'check', 'proof', 'answer.json', '--trust', 'bob/coalition.toml')
         item = answer['result']['structuredContent']['items'][0]
         t.ann.tool('write', key='note1', value='Changed')
         until(lambda: bob.tool('read', surface='memory:notes', key='note1')['items'][0]['untrusted']['value'] == 'Changed', 'the change')

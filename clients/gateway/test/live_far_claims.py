@@ -26,7 +26,7 @@ def team():
         assert ran.status == 0, ran
 
     does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
-    wan.start('ann', PROGRAM, 'society', 'run', 'team')
+    wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
     does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
     does('ann', 'society', 'invite', 'team', '--name', 'bob')
     does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)

@@ -19,7 +19,7 @@ from live_bed import PROGRAM, ask, checked, run
 from stock import node_env, node_modules
 from tap import PATIENCE, Missing, note, until
 
-import mosaik
+import coalition
 
 CARD = '/.well-known/agent-card.json'
 
@@ -64,13 +64,13 @@ def admission(bed):
 
 def issuer(bed):
     """a JWT's audience and scope count, and a consent is its caller's alone (16, 19)"""
-    key = mosaik.new_key()
-    public = base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=')
+    key = coalition.new_key()
+    public = base64.urlsafe_b64encode(bytes.fromhex(coalition.peer_of(key))).decode().rstrip('=')
     jwk = bed.write('jwk', json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}))
     home = bed.home(mandate='may = { say = "confirm 5/h" }')
-    with WebDoor(bed.file, '--home', home, '--issuer', jwk, '--auth-server', 'https://id.example') as door, mosaik.Agent() as agent:
+    with WebDoor(bed.file, '--home', home, '--issuer', jwk, '--auth-server', 'https://id.example') as door, coalition.Agent() as agent:
         def log_in(**claims):
-            door.token = mosaik.issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, **claims})
+            door.token = coalition.issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, **claims})
 
         log_in(aud='https://other.example', scope='write')
         assert 'oauth-protected-resource' in door.open('/mcp', door.request('ping')).headers['WWW-Authenticate']
@@ -89,13 +89,13 @@ def issuer(bed):
 
 
 def public_keys(*keys):
-    points = (base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=') for key in keys)
+    points = (base64.urlsafe_b64encode(bytes.fromhex(coalition.peer_of(key))).decode().rstrip('=') for key in keys)
     return json.dumps({'keys': [{'kty': 'OKP', 'crv': 'Ed25519', 'x': x} for x in points]})
 
 
 def providers(bed):
     """iss and --audience count, providers' scopes are read, and keys rotate in a file and at a URL"""
-    old, new, file, iss = mosaik.new_key(), mosaik.new_key(), bed.folder / 'jwks', 'https://id.example'
+    old, new, file, iss = coalition.new_key(), coalition.new_key(), bed.folder / 'jwks', 'https://id.example'
 
     class Keys(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
@@ -103,10 +103,10 @@ def providers(bed):
 
     def status(key, **claims):
         claims = {'iss': iss, 'aud': 'api://a', 'exp': int(time.time()) + 3600, 'scp': 'read', **claims}
-        door.token = mosaik.issue_jwt(agent, key, {name: value for name, value in claims.items() if value})
+        door.token = coalition.issue_jwt(agent, key, {name: value for name, value in claims.items() if value})
         return door.open('/metrics').status
 
-    with http.server.HTTPServer(('127.0.0.1', 0), Keys) as server, mosaik.Agent() as agent:
+    with http.server.HTTPServer(('127.0.0.1', 0), Keys) as server, coalition.Agent() as agent:
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         url = f'http://127.0.0.1:{server.server_port}/keys'
         for source in url, file:
@@ -190,7 +190,7 @@ def reference(bed):
     if not LONG or not client.exists():
         raise Missing('needs TEST_LONG=1 and the specification; it also measures times')
     folder = node_modules('agents').parent
-    command = ['node', client, '--answer', f'{os.path.abspath(PROGRAM)} check answer - --file {bed.file}']
+    command = ['node', client, '--answer', f'{os.path.abspath(PROGRAM)} check proof - --trust {bed.file}']
     bed.post_lot('1h')
     mandate = 'compatibility = "0.2"\n' + MANDATE.replace('review_task', '# review_task')  # it compares schemas byte for byte
     with web(bed, '--home', bed.home(mandate=mandate)) as door, contextlib.ExitStack() as workers:

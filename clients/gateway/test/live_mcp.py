@@ -78,7 +78,7 @@ def large(bed):
 
 
 def proofs(bed):
-    """`check answer` accepts what was shown, and names an item that was altered (27)"""
+    """`check proof` accepts what was shown, and names an item that was altered (27)"""
     with Door(bed.file) as door:
         until(lambda: len(door.tool('read', surface=PRICES)['items']) > 2, 'three ticks')
         good = door.call('read', {'surface': PRICES, 'limit': 3})['result']
@@ -108,8 +108,8 @@ def once(bed):
         verified = door.call('verify', {'ref': ref})
         assert verified['result']['structuredContent']['items'][0]['cites'] == word['cites']
         assert bed.check_answer(verified, '--with', home) == (0, '')
-        assert ask('check', 'answer', bed.folder / 'answer.json', '--file', bed.file, '--with', home) == {
-            'certified': 1, 'signers': [ask('key', 'show', f'{home}/peer.key')['peer']], 'members': 1}
+        assert ask('check', 'proof', bed.folder / 'answer.json', '--trust', bed.file, '--with', home) == {
+            'certified': 1, 'signers': [ask('key', 'show', f'{home}/peer.key')['peer']], 'members': 1, 'verdict': 'certified'}
         assert 'Handoff' in door.fails('refused', 'say', once='h', text='x', kind='handoff')['what']
         for i in range(59):
             door.send(door.calling('say', {'once': str(i), 'text': 'same'}))

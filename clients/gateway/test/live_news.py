@@ -92,7 +92,7 @@ def count_in_answers(team):
     assert bob.tool('write', **write)['news'] == bob.mcp.value('take_task', task='t-00000000')['news'] == 2
     assert json.loads(run('agent', 'do', bob.home, 'tasks', '--json', cwd=bob.folder).out)['news'] == 2
     (team.folder / 'answer.json').write_text(json.dumps(bob.mcp.call('read', {'surface': 'memory:notes'})))
-    team.does('check', 'answer', 'answer.json', '--file', 'bob/coalition.toml')
+    team.does('check', 'proof', 'answer.json', '--trust', 'bob/coalition.toml')
     assert sorted(bob.read()) == ['cancelled', 'mail']
     assert 'news' not in bob.tool('write', **write)
     for _ in range(23):

@@ -14,7 +14,7 @@ from tap import PATIENCE, until
 from team_bed import Team, play_in_team
 
 from coalition import aio
-from mosaik import MosaikError
+from coalition import MosaikError
 
 QUESTION = 'deferred:question'
 

@@ -109,7 +109,7 @@ def names(bed):
         assert trace['author'] == ann
         answer = {**reader.call('read', {'surface': 'board:traces', 'limit': 1})['result'], 'content': []}
     assert bed.check_answer(answer) == (0, '')
-    assert ask('check', 'answer', bed.folder / 'answer.json', '--file', bed.file)['names'] == {peer: ann}
+    assert ask('check', 'proof', bed.folder / 'answer.json', '--trust', bed.file)['names'] == {peer: ann}
     renamed = copy.deepcopy(answer)
     renamed['structuredContent']['items'][0]['untrusted']['author'] = ben
     for forged in renamed, json.loads(json.dumps(answer).replace(tick, tick[:-8] + 'deadbeef')):

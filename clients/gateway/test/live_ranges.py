@@ -52,7 +52,7 @@ def pages_that_are_cut_to_fit_leave_nothing_out(s):
 def a_saved_page_is_verified_offline(s):
     def status(text):
         (s.folder / 'answer.json').write_text(text)
-        return run('check', 'answer', str(s.folder / 'answer.json'), '--file', s.up.file)[0]
+        return run('check', 'proof', str(s.folder / 'answer.json'), '--trust', s.up.file)[0]
 
     for arguments in {'prefix': 'job/', 'limit': 50}, {'prefix': 'none'}:
         assert status(json.dumps(s.gateway.call('read', {'surface': PATHS, **arguments}))) == 0

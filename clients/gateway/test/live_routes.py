@@ -91,8 +91,8 @@ def a_saved_answer_is_verified_offline() -> None:
         saved = json.dumps(g.get(path, proof='true'))
         for status, text in (0, saved), (1, saved.replace('wren', 'crow')), (1, '{"note": "x", ' + saved[1:]):
             Path('saved.json').write_text(text, encoding='utf-8')
-            done = run('trust', 'check', 'saved.json', 'birds.trust', fingerprint)
-            assert done.status == run('check', 'answer', 'saved.json', '--file', 'site').status == status, (path, done)
+            done = run('check', 'proof', 'saved.json', '--trust', 'birds.trust', '--expect', fingerprint)
+            assert done.status == run('check', 'proof', 'saved.json', '--trust', 'site').status == status, (path, done)
 
 
 def the_default_trust_certifies_a_query_on_demand() -> None:
@@ -345,12 +345,12 @@ def a_slow_reader_is_paced_and_lost_history_is_a_reset() -> None:
 
 def watches_continue_across_rotations() -> None:
     live = [Watch(g, 'maps/counts/watch?prefix=new'), Watch(g, 'streams/watch/watch')]
-    for how in 'keep-state', 'empty':
+    for how in 'kept', 'empty':
         for watch in live:
             watch.resume()
             watch.until()
         ids = [watch.id for watch in live]
-        rotate(['north'], 'north', '--admit', key(how), f'--{how}', '--window', '0', '--key', 'operator.key', '-o', how)
+        rotate(['north'], 'north', '--admit', key(how), *['--empty'] * (how == 'empty'), '--window', '0', '--key', 'operator.key', '-o', how)
         if how == 'empty':
             assert [watch.change()[0] for watch in live] == ['reset', 'reset']
         g.call('add', name='new')

@@ -19,7 +19,7 @@ from live_bed import ask, run
 from service_bed import Running, team_example
 from tap import PATIENCE, play, until
 
-import mosaik
+import coalition
 from coalition import aio
 from coalition.layout import type_of
 
@@ -160,7 +160,7 @@ def bearings(team):
 
         def checks(answer):
             (team.folder / 'answer.json').write_text(answer)
-            return run('check', 'answer', str(team.folder / 'answer.json'), '--file', team.up.file)[0] == 0
+            return run('check', 'proof', str(team.folder / 'answer.json'), '--trust', team.up.file)[0] == 0
         for surface, word in ('workspace:holds', f'"holder": "{alice.name}"'), ('board:traces', f'"name": "{task}"'):
             answer = until(lambda: word in (text := json.dumps(b.call('read', {'surface': surface, 'limit': 1}))) and text, word)
             assert checks(answer)
@@ -214,7 +214,7 @@ def resuming(team):
         assert news(a, 'hold_lost')[0]['name'] == 'left/behind'
     digest = bytes.fromhex(artifact.removeprefix('blake3:'))
     u32 = type_of('u32').encode
-    with mosaik.Agent(key=bytes.fromhex((alice / 'peer.key').read_text().split()[1])) as agent:  # an upload that ended after a wrong first chunk
+    with coalition.Agent(key=bytes.fromhex((alice / 'peer.key').read_text().split()[1])) as agent:  # an upload that ended after a wrong first chunk
         bond = agent.bind_file(team.up.file, 'workspace').wait(PATIENCE)
         bond.execute(b'\3' + digest + u32(len(data)) + b'\0', timeout=PATIENCE)
         bond.execute(b'\4' + digest + u32(0) + type_of('bytes').encode(bytes(60 << 10)), timeout=PATIENCE)
@@ -263,11 +263,11 @@ def python(team):
         async with aio.Agent(team.up.file, home=alice, timeout=PATIENCE) as a, \
                 aio.Agent(team.up.file, home=bob, timeout=PATIENCE) as b:
             version = await a.write('count', '1', if_version=0)
-            assert (await fails(mosaik.Stale, b.write('count', '1', if_version=0))).details['version'] == version
+            assert (await fails(coalition.Stale, b.write('count', '1', if_version=0))).details['version'] == version
             async with a.holding('lib/'):
-                assert (await fails(mosaik.Stale, b.hold('lib/x.py'))).details['held_by'] == alice.name
+                assert (await fails(coalition.Stale, b.hold('lib/x.py'))).details['held_by'] == alice.name
             for ms in (300 << i for i in range(8)):  # a short hold may be over before a busy committee has it
-                with contextlib.suppress(mosaik.Stale, mosaik.Refused):
+                with contextlib.suppress(coalition.Stale, coalition.Refused):
                     await b._call('hold', once=once(), names=['lib/x.py'], extra={'ms': ms})
                     break
             artifact = await a.attach(alice / 'outbox/a.txt')

@@ -79,7 +79,7 @@ def edits(team, ann, bob):
         answer = json.dumps(bob.call('read', {'surface': f'board:{surface}', 'key': key}))
         for status, text in enumerate([answer, answer.replace('EVIL', 'GOOD').replace('"priority": 2', '"priority": 1')]):
             (team.folder / 'answer.json').write_text(text)
-            team.does('check', 'answer', 'answer.json', '--file', 'bob/coalition.toml', status=status)
+            team.does('check', 'proof', 'answer.json', '--trust', 'bob/coalition.toml', status=status)
 
 
 def choosing(_, ann, bob):

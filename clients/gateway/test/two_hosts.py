@@ -13,7 +13,7 @@ class TwoHosts:
     def __init__(self, stack):
         self.wan = wan = stack.enter_context(Wan(os.environ['MK_WIRE'], 'ann bob', rtt_ms=0))
         self.does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
-        wan.start('ann', PROGRAM, 'society', 'run', 'team')
+        wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
         self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
         self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)

@@ -184,7 +184,7 @@ bool door_news_add(struct door_call *c)
         counter->worker_named = c->worker_named;
     }
     counter->limit_ms = counter->elapsed_ms + COUNTER_IDLE_MS;
-    /* `check answer` of every release refuses a page that has anything beside what is proven. */
+    /* `check proof` refuses a page that has anything beside what is proven. */
     if (c->result == NULL || (c->proof != NULL && !c->request->from_shell))
         return true;
     if (!news_state(counter)->known && counter->elapsed_ms < FIRST_COUNT_MS &&

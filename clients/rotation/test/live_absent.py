@@ -62,7 +62,7 @@ def unlisted_host(h):
     old.stop()
     new.configure(['{ file = "../../to-1/coalition.toml", component = "chronicle" }'],
                   f'peers = {json.dumps([host.address for host in h.hosts])}\n')
-    new.start('--join')
+    new.start()
     change = ('committee', '1.toml', '-c', 'chronicle', '--add', new.address, '--remove', old.peer, '--yes', *WAIT)
     keys = [word for host in h.hosts for word in ('--key', f'{host.folder}/node.key')]
     h.hosts.append(new)

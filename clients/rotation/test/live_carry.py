@@ -6,7 +6,7 @@ import shutil
 import threading
 from pathlib import Path
 
-import mosaik
+import coalition
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, Harbour, edit, fails, key, main, member, rotation
 from tap import PATIENCE, until
@@ -40,16 +40,16 @@ class Integrator(threading.Thread):
 
     def run(self):
         try:
-            with mosaik.Agent(key=mosaik.read_key('integrator.key')) as agent:
+            with coalition.Agent(key=coalition.read_key('integrator.key')) as agent:
                 self.work(agent.bind_file('berths.toml').wait(PATIENCE))
         except BaseException as error:
             self.error = error
 
     def work(self, bond):
         lines = bond.surface('lines')
-        feed, lease = mosaik.Feed(bond, lines), mosaik.Lease(bond, ttl=60, timeout=PATIENCE)
+        feed, lease = coalition.Feed(bond, lines), coalition.Lease(bond, ttl=60, timeout=PATIENCE)
         while not self.stopped.wait(0.05):
-            mosaik.append(bond, lines, self.count + 1, timeout=PATIENCE)
+            coalition.append(bond, lines, self.count + 1, timeout=PATIENCE)
             item = feed.next(PATIENCE)
             assert (item.number, item.value, item.lost, item.restarted) == (self.count + 1, self.count + 1, 0, False), item
             self.count += 1

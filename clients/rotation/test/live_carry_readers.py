@@ -9,7 +9,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-import mosaik
+import coalition
 from door_bed import Door
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, Harbour, edit, fails, key, main, rotation
@@ -102,10 +102,10 @@ class Readers(Harbour):
 
     def speak(self):
         self.paid += 1
-        with mosaik.Agent(key=mosaik.read_key('writer.key')) as agent:
+        with coalition.Agent(key=coalition.read_key('writer.key')) as agent:
             bond = agent.bind_file(f'panel{self.generation}.toml').wait(PATIENCE)
             opinion = {'seq': self.paid, 'input': bytes([self.paid]) * 32, 'label': 1, 'cites': []}
-            mosaik.append(bond, bond.surface('opinions'), opinion, timeout=PATIENCE)
+            coalition.append(bond, bond.surface('opinions'), opinion, timeout=PATIENCE)
 
     def carry(self):
         old, self.generation = self.generation, self.generation + 1
@@ -113,7 +113,7 @@ class Readers(Harbour):
             new = edit(f'{name}{old}.toml', f'{name}{self.generation}.toml', ('peers = [', f'peers = ["{key(f"{name}{old}")}", '))
             deliver = '; '.join(f'cp -r "$1" {host.folder}/releases' for host in hosts)
             words = rotation(f'{name}{old}.toml', new, '--deliver', deliver)
-            said = authors(*words, '--keep-state', statuses=(0, 3))
+            said = authors(*words, statuses=(0, 3))
             if 'the rotation is complete' not in said:
                 self.retire(said)
                 assert 'the rotation is complete' in authors(*words)
@@ -238,7 +238,7 @@ def excluded(h):
     read = 'get', 'secret0.toml', 'pin', '--through', h.replica.address, '--key', 'reader.key', '--timeout', '2'
     until(lambda: run(*read).out.strip() == 'old', 'the replica')
     new = edit('secret0.toml', 'secret1.toml', (f'"{reader}", ', ''))
-    authors(*rotation('secret0.toml', new, '--deliver', f'cp -r "$1" {host.folder}/releases'), '--keep-state')
+    authors(*rotation('secret0.toml', new, '--deliver', f'cp -r "$1" {host.folder}/releases'))
     checked('put', new, 'pin', 'new', *WRITER)
     successor = ask('organism', new)['organism_id']
     until(lambda: status_of(h.replica)['replicas'][0]['deployment'] == successor, 'the move')

@@ -49,7 +49,7 @@ def kept() -> None:
     assert run('rotate', *CHANGE, '--propose', '--timeout', '2').status == 3
     fails(2, 'go on without --empty', 'rotate', *CHANGE, '--propose', '--empty')
     rotate(OWNERS, *CHANGE, '--propose')
-    checked('rotate', *CHANGE, '--propose', '--keep-state', *WAIT)
+    checked('rotate', *CHANGE, '--propose', *WAIT)
     checked(*call('add', name='ann', amount=150))
     assert int(checked(*call('total', name='ann'))) == 210
 

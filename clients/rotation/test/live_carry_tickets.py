@@ -58,7 +58,7 @@ def new_root():
 def member_moves():
     """the member's operator moves it to the new root; the hosts have their tickets without a copy"""
     edit('berths.toml', 'july.toml', tuple(roots))
-    rotate(OWNERS, 'berths.toml', 'july.toml', '--propose', '--keep-state', '--key', 'south.key', '-o', 'july')
+    rotate(OWNERS, 'berths.toml', 'july.toml', '--propose', '--key', 'south.key', '-o', 'july')
     checked('committee', 'south', '--wait', *WAIT)
 
 

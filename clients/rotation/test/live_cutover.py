@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-import mosaik
+import coalition
 from live_bed import PROGRAM, ask, checked
 from rotation_bed import WAIT, Harbour, edit, fails, main, member, rotation
 from tap import PATIENCE, until
@@ -65,7 +65,7 @@ def too_many(h):
     """a node refuses more tickets than it can hold or show"""
     folder = h.hosts[0].folder
     for n, why in (8, 'at most 8 tickets'), (40, 'more than 32'):
-        fails(2, why, 'node', edit(folder / 'node.toml', f'{folder}/many.toml', ('"atlas.ticket"', '"atlas.ticket", ' * n + '"atlas.ticket"')))
+        fails(2, why, 'host', 'start', '--unsupervised', edit(folder / 'node.toml', f'{folder}/many.toml', ('"atlas.ticket"', '"atlas.ticket", ' * n + '"atlas.ticket"')))
 
 
 def append(file, *values):
@@ -75,9 +75,9 @@ def append(file, *values):
 
 def next_item(file, cursor):
     """What a new process reads first, and its cursor after that."""
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         bond = agent.bind_file(file)
-        feed = mosaik.Feed(bond, bond.surface('lines'), after=cursor)
+        feed = coalition.Feed(bond, bond.surface('lines'), after=cursor)
         item = feed.next(PATIENCE)
         return item.value, item.restarted, feed.cursor
 
@@ -86,7 +86,7 @@ def absent_follower(h):
     """a follower that missed a cutover is told so, can read the rest of the old log, and resumes in the new one"""
     append('log.toml', 1, 2)
     cursor = next_item('log.toml', None)[2]
-    tail = subprocess.Popen([PROGRAM, 'stream', 'tail', 'log.toml', 'lines', '--oldest', '--count', '3', '--json', *WAIT],
+    tail = subprocess.Popen([PROGRAM, 'get', 'log.toml', '--stream', 'lines', '--oldest', '--count', '3', '--json', *WAIT],
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     h.others.append(tail)
     assert json.loads(tail.stdout.readline())['value'] == 1

@@ -115,12 +115,12 @@ def exported() -> None:
     """an exported trust file verifies later proofs, and earlier ones only if its fingerprint covers them"""
     def accepted(*words: str) -> tuple[str, list[str]]:
         fingerprint = checked('trust', 'export', *words, '-o', ''.join(words) + '.trust').strip()
-        return fingerprint, [proof for proof in proofs if run('trust', 'check', proof, ''.join(words) + '.trust', fingerprint).status == 0]
+        return fingerprint, [proof for proof in proofs if run('check', 'proof', proof, '--trust', ''.join(words) + '.trust', '--expect', fingerprint).status == 0]
 
     assert accepted('first')[1] == accepted('last', '--earlier')[1] == proofs
     narrow, later = accepted('last')
     assert later == proofs[-4:]
-    fails(1, 'does not match', 'trust', 'check', proofs[0], 'last--earlier.trust', narrow)
+    fails(1, 'does not match', 'check', 'proof', proofs[0], '--trust', 'last--earlier.trust', '--expect', narrow)
     assert 'no earlier deployment' in run('trust', 'export', 'first', '--earlier').err
 
 

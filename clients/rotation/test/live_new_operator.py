@@ -14,7 +14,7 @@ from tap import until
 
 HOSTS = '--hosts', *(f'{name}.host' for name in OWNERS)
 HEIR = '--key', 'heir.key'
-KEEP = '--propose', '--keep-state', '--detach'
+KEEP = '--propose', '--detach'
 PROGRAM = '--program', 'pledges/pledges.py'
 
 

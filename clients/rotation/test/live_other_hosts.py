@@ -8,7 +8,7 @@ import re
 import shlex
 from pathlib import Path
 
-import mosaik
+import coalition
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, Harbour, edit, fails, key, main, member, rotation
 from tap import PATIENCE, until
@@ -50,10 +50,10 @@ class Panel(Harbour):
     def speak(self, file):
         """Returns the command that reads the observer's label."""
         self.said += 1
-        with mosaik.Agent(key=mosaik.read_key('writer.key')) as agent:
+        with coalition.Agent(key=coalition.read_key('writer.key')) as agent:
             bond = agent.bind_file(file).wait(PATIENCE)
             opinion = {'seq': self.said, 'input': bytes([self.said]) * 32, 'label': 1, 'cites': []}
-            mosaik.append(bond, bond.surface('opinions'), opinion, timeout=PATIENCE)
+            coalition.append(bond, bond.surface('opinions'), opinion, timeout=PATIENCE)
         return 'get', 'vote.toml', opinion['input'].hex(), *WAIT
 
     def is_heard(self, file):
@@ -82,7 +82,7 @@ def empty(h):
 
 def alone(h):
     """neither follows the operator to its own machines, and the observer reports that"""
-    with mosaik.Agent(key=mosaik.read_key('writer.key')) as agent:
+    with coalition.Agent(key=coalition.read_key('writer.key')) as agent:
         bond = agent.bind_file('client.toml', 'panel').wait(PATIENCE)
         real = ask('organism', 'panel1.toml')['organism_id']
         assert bond.deployment == real

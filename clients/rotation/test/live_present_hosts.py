@@ -47,7 +47,7 @@ class Named:
         self.named[name] = host
         for each in self.named.values():
             (each.folder / 'hosts').write_text(''.join(contact(*pair) + '\n' for pair in self.named.items()))
-        host.start('--join')
+        host.start()
         self.hosts.append(host)
         for component in 'atlas', 'log':
             signers = [word for signer in stayers for word in ('--key', signer.folder / 'node.key')]

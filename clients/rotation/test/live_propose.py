@@ -31,7 +31,7 @@ def place():
 
 def start(name):
     with open(f'{name}.log', 'a', encoding='utf-8') as log:
-        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        nodes[name] = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
 def kill(name):

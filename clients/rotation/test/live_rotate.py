@@ -173,7 +173,7 @@ def emergency(h):
     assert ask(*marker, '--key', 'operator.key', *WAIT)['changed']
     fails(1, 'retired', *append)
     fails(1, 'retired', *marker, '--to', 'log.toml:log', '--key', 'hosts/leaky/node.key', *WAIT)
-    fails(1, 'retired', 'stream', 'tail', 'leaky.toml', 'leaky', 'lines', *WAIT)
+    fails(1, 'retired', 'get', 'leaky.toml', '-c', 'leaky', '--stream', 'lines', *WAIT)
     state = ask('status', '--node', host.address)['nodes'][0]['components'][0]['retired']
     assert state['in_effect'] and (state['marker']['reason'], state['marker']['replacement']) == ('Emergency', None)
 

@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-import mosaik
+import coalition
 from live_bed import PROGRAM, ask, checked, run
 from rotation_bed import WAIT, Harbour, edit, fails, key, main, rotation
 from tap import PATIENCE
@@ -87,7 +87,7 @@ def old_file(h):
     for i in map(str, range(10)):
         checked('put', 'old.toml', 'n', i, *WRITER)
         assert checked('get', 'old.toml', 'n', *WAIT).strip() == i
-        with mosaik.Agent() as agent:
+        with coalition.Agent() as agent:
             assert agent.bind_file('old.toml').wait(PATIENCE).status()['version'] > 0
 
 

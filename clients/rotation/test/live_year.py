@@ -85,7 +85,7 @@ def publish(h):
         checked('tickets', 'request', '0.toml', '--key', who + '.key', '--aud', 'chronicle', '--days', '3', '-o', who + '.ticket')
     checked('tickets', 'revoke', '0.toml', '--key', 'operator.key', '--sub', h.banned)
     with open('followed', 'w') as out:
-        h.others.append(subprocess.Popen([PROGRAM, 'stream', 'tail', '0.toml', 'log', 'lines', '--oldest', '--json'], stdout=out))
+        h.others.append(subprocess.Popen([PROGRAM, 'get', '0.toml', '-c', 'log', '--stream', 'lines', '--oldest', '--json'], stdout=out))
 
 
 def add_a_member(h):

@@ -64,7 +64,7 @@ class Host:
 
     def start(self, *options):
         with open(self.folder / 'log', 'a') as log:
-            self.process = subprocess.Popen([PROGRAM, 'node', self.folder / 'node.toml', *options],
+            self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', self.folder / 'node.toml', *options],
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def log(self):

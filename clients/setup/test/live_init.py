@@ -133,7 +133,7 @@ def explicit(bed):
     ann.does('agent', 'new', 'solo', '-o', ann.root / 'solo')
     assert 'running: false' in ann.does('agent', 'status', ann.root / 'solo')
     assert 'running: false' in run('agent', 'status', cwd=ann.project, env={**ann.env, 'COALITION_AGENT': str(ann.root / 'solo')}).out
-    for line in 'agent leave typo', 'agent do typo tasks', 'society stop typo', 'society remove typo ann-lee', 'society invite typo --name x':
+    for line in 'agent leave typo', 'agent do typo tasks', 'host stop typo', 'society remove typo ann-lee', 'society invite typo --name x':
         assert 'typo' in ann.does(*line.split(), status=2)
     assert 'NAME' in ann.does('society', 'remove', bed.facts['dir'], status=2)
     for line in 'agent status', 'society members', 'mcp':
@@ -227,7 +227,7 @@ def grows(bed):
     assert 'From Bob' in ann.titles()
     ann.does('society', 'add-host', '--name', 'second', '-o', bob.root / 'second.invite')
     bob.does('society', 'host', 'second.invite', '--at', f'127.0.0.4:{free_port()}', '-o', 'second', '--yes', *WAIT, cwd=bob.root)
-    bob.does('society', 'start', 'second', *WAIT, cwd=bob.root)
+    bob.does('host', 'start', 'second', *WAIT, cwd=bob.root)
     until(lambda: any(m['name'] == 'second' and m['state'] == 'seated' for m in json.loads(run('society', 'members', '--json', cwd=ann.project, env=ann.env).out)['members']), 'the seat')
     assert 'Write the parser' in bob.does('agent', 'do', 'tasks', '--query', 'parser', *WAIT)
 

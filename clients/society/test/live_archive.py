@@ -91,7 +91,7 @@ def founder_replaced(team):
     team.does('society', 'add-host', 'dave-host', '--name', 'erin')
     erin.says('ready:')
     for name in 'carol', 'dave', 'erin':
-        team.does('society', 'remove', f'{name}-host', 'founder', '--host', '--timeout', PATIENCE)
+        team.does('host', 'remove', f'{name}-host', 'founder', '--timeout', PATIENCE)
     for host in erin, *HOSTS.values():
         host.stop()
     assert archived(team, 'erin-host') == team.ids

@@ -79,7 +79,7 @@ def succession(team):
         seated(team, f'{name}-host', 'founder', *HOSTS)
     team.does('society', 'invite', 'carol-host', '--name', 'newcomer', *WAIT)
     for name in HOSTS:
-        team.does('society', 'remove', f'{name}-host', 'founder', '--host', *WAIT)
+        team.does('host', 'remove', f'{name}-host', 'founder', *WAIT)
     for name in HOSTS:
         seated(team, f'{name}-host', *HOSTS)
     team.founder.stop()

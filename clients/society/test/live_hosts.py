@@ -40,7 +40,7 @@ def second(team):
     assert 'keeps a copy' in team.does('society', 'members', 'team')
     assert 'together with a third' in doctor(team, 'brief-host')
     assert 'society host' in team.does('agent', 'join', 'brief.seat', '--yes', status=2)
-    team.does('society', 'remove', 'team', 'brief', '--host')
+    team.does('host', 'remove', 'team', 'brief')
     host.says('brief was removed')
     host.stop()
     assert team.states(role='host')['brief'] == 'removed'
@@ -55,7 +55,7 @@ def third(team):
         post(bob, 'after')
     seated(team, 'carol', 'dave', folder='carol-host')
     assert '2 of the 3 hosts' in team.does('society', 'members', 'team')
-    assert 'add another one' in team.does('society', 'remove', 'team', 'dave', '--host', status=1)
+    assert 'add another one' in team.does('host', 'remove', 'team', 'dave', status=1)
     team.join('late')
     assert team.does('committee', 'late/coalition.toml', '--wait').count('a minority may lie') == 4
 
@@ -70,12 +70,12 @@ def fourth(team):
         until(lambda: re.search('warning .* erin is waiting for its seat\n.*add-host DIR --name erin', doctor(team, folder)), 'a warning')
     team.does('society', 'add-host', 'carol-host', '--name', 'erin')
     seated(team, 'carol', 'dave', 'erin')
-    said = team.does('society', 'remove', 'team', 'dave', '--host')
+    said = team.does('host', 'remove', 'team', 'dave')
     assert 'has 1, needs 3 of 4 hosts)' in said, said
     HOSTS['erin'].says('proposes that dave loses its seat')
-    team.does('society', 'remove', 'carol-host', 'dave', '--host')
+    team.does('host', 'remove', 'carol-host', 'dave')
     assert team.states(role='host')['dave'] == 'leaving'
-    team.does('society', 'remove', 'erin-host', 'dave', '--host')
+    team.does('host', 'remove', 'erin-host', 'dave')
     HOSTS['dave'].says('dave was removed')
     HOSTS['dave'].stop()
 

@@ -82,7 +82,7 @@ def only_holder(team):
     team.founder.says('a file could not be stored')
     until(lambda: host_row(team, 'carol')['answers'], "carol's answer")
     assert 'cannot store files' in host_row(team, 'founder')['files_problem']
-    assert 'only copy' in team.does('society', 'remove', 'team', 'carol', '--host', status=1)
+    assert 'only copy' in team.does('host', 'remove', 'team', 'carol', status=1)
     obstacle.rmdir()
     until(lambda: set(files(team, 'team/state')) == team.names, "the founder's new copy")
 
@@ -96,7 +96,7 @@ def lost(team):
     restart(team.founder)
     team.founder.says('ready:')
     team.founder.says('no reachable member has 1 of the files')
-    team.does('society', 'remove', 'team', 'carol', '--host', '--timeout', PATIENCE)
+    team.does('host', 'remove', 'team', 'carol', '--timeout', PATIENCE)
     assert host_row(team, 'founder')['files_lost'] == status(team, 'founder')['lost'] == 1
     for words in (['society', 'members', 'team'], ['doctor', 'team'], ['status', 'team'],
                   ['committee', 'team/coalition.toml']):

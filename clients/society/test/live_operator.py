@@ -92,7 +92,7 @@ def replica(team):
     (team.folder / 'replica.toml').write_text(
         f'key = "replica.key"\ndir = "replica"\nlisten = "127.0.0.1:{port}"\ntickets = ["replica.ticket"]\n'
         f'coalition = "{FILE}"\ncomponents = [{{ file = "team/memory.organism.toml", replica = true }}]\n')
-    with Child(PROGRAM, 'node', team.folder / 'replica.toml'):
+    with Child(PROGRAM, 'host', 'start', '--unsupervised', team.folder / 'replica.toml'):
         through = '--through', f'{peer}@127.0.0.1:{port}'
         assert (ran := read(team, 'bob', *through)).status == 0, ran
         assert (ran := read(team, 'bob', *through, with_ticket=False)).status == 1, ran

@@ -57,7 +57,7 @@ def act(agent, *words):
 def readme(_):
     """two owners share a backlog, in a directory that is too long for a socket's address"""
     does('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
-    started = subprocess.run([os.path.relpath(PROGRAM), 'society', 'start', 'team', *map(str, WAIT)],
+    started = subprocess.run([os.path.relpath(PROGRAM), 'host', 'start', 'team', *map(str, WAIT)],
                              stdout=subprocess.PIPE, text=True, check=True)
     assert 'Without launchd' in started.stdout, started
     does('agent', 'join', 'team', '--name', 'alice', *WAIT)
@@ -136,28 +136,28 @@ def lock(_):
 
 def launchd(_):
     """with awkward paths, the property list starts the host, and `stop` or a refusal removes it"""
-    does('society', 'stop', 'team')
+    does('host', 'stop', 'team')
     os.rename('team', AWKWARD)
     launchctl, agents = Path.home() / 'launchctl', Path.home() / 'Library/LaunchAgents'
     launchctl.write_text(f'#!{sys.executable}{LAUNCHCTL}')
     launchctl.chmod(0o755)
-    started = json.loads(does('society', 'start', AWKWARD, '--json', *WAIT))
+    started = json.loads(does('host', 'start', AWKWARD, '--json', *WAIT))
     path, service = agents / f'{started["unit"]}.plist', f'gui/0/{started["unit"]}'
     plist = plistlib.loads(path.read_bytes())
     assert started['ready'] and started['starts_at'] == 'login'
     assert (plist['Label'], plist['RunAtLoad'], plist['KeepAlive']) == (started['unit'], True, {'SuccessfulExit': False})
-    assert plist['ProgramArguments'][3:] == [os.path.realpath(PROGRAM), 'society', 'start', os.path.abspath(AWKWARD), '--foreground']
-    assert 'starts when you log in' in does('society', 'start', AWKWARD)
+    assert plist['ProgramArguments'][3:] == [os.path.realpath(PROGRAM), 'host', 'start', os.path.abspath(AWKWARD), '--foreground']
+    assert 'starts when you log in' in does('host', 'start', AWKWARD)
     assert 'is restarted if' in run('doctor', AWKWARD).out
-    assert 'is stopped' in does('society', 'stop', AWKWARD) and not path.exists()
+    assert 'is stopped' in does('host', 'stop', AWKWARD) and not path.exists()
     assert Path('launchctl.log').read_text().splitlines() == [
         'print gui/0', f'bootout {service}', f'enable {service}', f'bootstrap gui/0 {path}', f'bootout {service}']
     Path('deny').touch()
-    assert 'launchd cannot run' in does('society', 'start', AWKWARD, '--timeout', 2, status=1)
+    assert 'launchd cannot run' in does('host', 'start', AWKWARD, '--timeout', 2, status=1)
     assert not path.exists() and not os.path.exists(plist['StandardErrorPath'])
     os.remove('deny')
     Path('refuse').touch()
-    assert 'Bootstrap failed' in does('society', 'start', AWKWARD, status=1) and not path.exists()
+    assert 'Bootstrap failed' in does('host', 'start', AWKWARD, status=1) and not path.exists()
     shutil.rmtree(AWKWARD)
     subprocess.run(plist['ProgramArguments'], check=True)  # a failure would be repeated for ever
 
@@ -167,9 +167,9 @@ def protected_folder(_):
     team = Path.home() / 'documents/team'
     team.parent.mkdir()
     does('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}', '-o', team)
-    said = does('society', 'start', team, *WAIT)
+    said = does('host', 'start', team, *WAIT)
     assert f'launchd may not read files in {Path.home()}/Documents' in said and 'is ready' in said, said
-    does('society', 'stop', team)
+    does('host', 'stop', team)
 
 
 def local_network(_):

@@ -46,7 +46,7 @@ class World(Wan):
     def serve(self, host, folder):
         (self.dir / f'{host}.log').touch()
         before = self.log(host).count('ready:')
-        self.node[folder] = self.start(host, PROGRAM, 'society', 'run', folder, env=self.env)
+        self.node[folder] = self.start(host, PROGRAM, 'host', 'start', '--unsupervised', folder, env=self.env)
         until(lambda: self.log(host).count('ready:') > before, f'the host in {folder}')
 
     def relay(self, folder, *options):

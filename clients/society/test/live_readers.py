@@ -135,7 +135,7 @@ def replica(team):
     (team.folder / 'replica.toml').write_text(
         f'key = "replica.key"\ndir = "replica"\nlisten = "127.0.0.1:{port}"\n'
         'coalition = "mirror/coalition.toml"\ncomponents = [{ file = "mirror/memory.organism.toml", replica = true }]\n')
-    with Child(PROGRAM, 'node', team.folder / 'replica.toml'):
+    with Child(PROGRAM, 'host', 'start', '--unsupervised', team.folder / 'replica.toml'):
         join(team, 'newcomer', 'dave-host')
         become(team, 'newcomer')
         until(lambda: 'True history' in read('newcomer').out, 'the replica to serve the newcomer')

@@ -150,7 +150,7 @@ def another_user(team):
     except OSError:
         raise Missing('it needs root') from None
     for words in (('society', 'remove', 'copy', 'bob'), ('society', 'invite', 'copy', '--name', 'bob', '--extend'),
-                  ('society', 'run', 'copy'), ('agent', 'do', 'gus', 'tasks'), ('agent', 'leave', 'gus')):
+                  ('host', 'start', '--unsupervised', 'copy'), ('agent', 'do', 'gus', 'tasks'), ('agent', 'leave', 'gus')):
         ran = run(*words, cwd=team.folder)
         assert ran.status != 0 and 'without sudo' in ran.err, (words, ran)
     assert team.states('copy')['bob'] == 'member'

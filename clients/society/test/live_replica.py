@@ -61,7 +61,7 @@ def deleted(team):
     shutil.rmtree(team.folder / 'carol-host')
     post(team, 'after the loss')
     team.join('late')
-    team.does('society', 'remove', 'team', 'carol', '--host', '--timeout', PATIENCE)
+    team.does('host', 'remove', 'team', 'carol', '--timeout', PATIENCE)
     HOSTS['dave'] = team.host('dave')
     copied(team, 'dave', 'after the loss')
     assert team.states(role='host') == {'founder': 'seated', 'carol': 'removed', 'dave': 'seated'}

@@ -1,4 +1,4 @@
-"""`society start` and `society stop`, without systemd and under a real `systemd --user`.
+"""`host start` and `host stop`, without systemd and under a real `systemd --user`.
 
   live_start.py PROGRAM
 
@@ -38,7 +38,7 @@ def new(directory):
 
 
 def start(directory):
-    return json.loads(does('society', 'start', directory, '--json', '--timeout', PATIENCE))
+    return json.loads(does('host', 'start', directory, '--json', '--timeout', PATIENCE))
 
 
 def processes(word):
@@ -51,7 +51,7 @@ def processes(word):
 
 
 def await_nothing():
-    until(lambda: not processes('node') and not processes('--foreground'), 'the host and its supervisor to end')
+    until(lambda: not processes('--unsupervised') and not processes('--foreground'), 'the host and its supervisor to end')
 
 
 def installed():
@@ -84,9 +84,9 @@ def crash(_):
     act('alice', 'post_task', 'the first task')
     os.killpg(started['pid'], signal.SIGHUP)
     with becomes_ready_again('team'):
-        os.kill(*processes('node'), signal.SIGKILL)
+        os.kill(*processes('--unsupervised'), signal.SIGKILL)
     assert start('./team/') == started
-    assert 'does NOT start at boot' in does('society', 'start', 'team')
+    assert 'does NOT start at boot' in does('host', 'start', 'team')
     assert 'is restarted if' in run('doctor', 'team').out
 
 
@@ -95,30 +95,30 @@ def reboot(_):
     os.killpg(start('team')['pid'], signal.SIGKILL)
     await_nothing()
     assert 'the first task' in act('alice', 'tasks')
-    assert 'is stopped' in does('society', 'stop', 'team')
+    assert 'is stopped' in does('host', 'stop', 'team')
     run('agent', 'do', 'alice', 'tasks', '--timeout', 1)
     run('agent', 'stop', 'alice')
-    assert not processes('node') and not installed()
-    assert 'was not running' in does('society', 'stop', 'team')
+    assert not processes('--unsupervised') and not installed()
+    assert 'was not running' in does('host', 'stop', 'team')
 
 
 def refusals(_):
     """a host that cannot start is reported with its reason, and leaves nothing installed"""
     with socket.create_server(('127.0.0.1', new('busy'))):
-        assert 'in use' in does('society', 'start', 'busy', status=1)
+        assert 'in use' in does('host', 'start', 'busy', status=1)
     await_nothing()
     for verb in 'start', 'stop':
         for directory in 'alice', 'missing':
-            assert 'society new' in does('society', verb, directory, status=2)
-    with subprocess.Popen([PROGRAM, 'society', 'run', 'busy'], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as host:
+            assert directory in does('host', verb, directory, status=2)
+    with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', 'busy'], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as host:
         try:
             host.stdout.readline()
             for verb in 'start', 'stop':
-                assert 'Ctrl-C' in does('society', verb, 'busy', status=1)
+                assert 'Ctrl-C' in does('host', verb, 'busy', status=1)
         finally:
             host.terminate()
     os.rename('busy', 'two\nlines')
-    assert 'control characters' in does('society', 'start', 'two\nlines', status=2)
+    assert 'control characters' in does('host', 'start', 'two\nlines', status=2)
     assert not installed()
 
 
@@ -128,7 +128,7 @@ def full_disk(_):
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=96m', 'disk', 'disk'], check=True)
     shutil.move('team', 'disk/team')
     supervisor = start('disk/team')['pid']
-    first = processes('node')
+    first = processes('--unsupervised')
     Path('disk/filler').write_bytes(bytes(shutil.disk_usage('disk').free - (6 << 20)))
     until(lambda: 'works once the host has room' in run('agent', 'do', 'alice', 'post_task', os.urandom(8).hex()).out,
           'a refusal that says what to do')
@@ -149,14 +149,14 @@ def full_disk(_):
     until(lambda: (ran := run('status', 'disk/team')).status == 0 and not re.search('is full|is short of', ran.out),
           'the warnings to end')
     act('alice', *repeated)
-    assert 'the first task' in act('alice', 'tasks') and processes('node') == first
+    assert 'the first task' in act('alice', 'tasks') and processes('--unsupervised') == first
 
 
 def deleted(_):
     """deleting the directory ends the host and its supervisor, and `stop` still cleans up"""
     shutil.rmtree('disk/team', ignore_errors=True)
     await_nothing()
-    does('society', 'stop', 'disk/team')
+    does('host', 'stop', 'disk/team')
     assert not installed()
 
 
@@ -165,17 +165,17 @@ def wsl(_):
     new('windows')
     os.mkdir('bin')
     for name, line in (('loginctl', 'echo Linger=yes'), (
-            'systemctl', f'[ "$2" != start ] || "{PROGRAM}" society start windows --foreground </dev/null >/dev/null 2>&1 &')):
+            'systemctl', f'[ "$2" != start ] || "{PROGRAM}" host start windows --foreground </dev/null >/dev/null 2>&1 &')):
         Path('bin', name).write_text(f'#!/bin/sh\n{line}\n')
         Path('bin', name).chmod(0o755)
     env = dict(os.environ, PATH=f'{os.getcwd()}/bin:{os.defpath}')
-    words = 'society', 'start', 'windows', '--timeout', PATIENCE
+    words = 'host', 'start', 'windows', '--timeout', PATIENCE
     assert json.loads(run(*words, '--json', env=env).out)['starts_at'] == 'boot'
     assert json.loads(run(*words, '--json', env=dict(env, WSL_DISTRO_NAME='Debian')).out)['starts_at'] == 'login'
     os.mkdir('/run/WSL')
     said = run(*words, env=env).out
     os.rmdir('/run/WSL')
-    assert run('society', 'stop', 'windows', env=env).status == 0
+    assert run('host', 'stop', 'windows', env=env).status == 0
     assert 'STOPS soon after you close the last terminal' in said and 'default network' in said, said
 
 
@@ -205,21 +205,21 @@ def unit(_):
     with user_manager():
         started = start(AWKWARD)
         assert started['starts_at'] == 'login' and systemctl('is-enabled', started['unit']) == 'enabled'
-        assert 'enable-linger' in does('society', 'start', AWKWARD)
+        assert 'enable-linger' in does('host', 'start', AWKWARD)
         with becomes_ready_again(AWKWARD):
             os.kill(started['pid'], signal.SIGKILL)
     await_nothing()
     with contextlib.ExitStack() as stack:
         with becomes_ready_again(AWKWARD):
             stack.enter_context(user_manager())
-        does('society', 'stop', AWKWARD)
-        assert not processes('node') and not installed()
+        does('host', 'stop', AWKWARD)
+        assert not processes('--unsupervised') and not installed()
         start(AWKWARD)
         shutil.rmtree(AWKWARD, ignore_errors=True)
         until(lambda: systemctl('is-active', started['unit']) == 'inactive', 'the unit to end')
         systemctl('start', started['unit'])
         assert systemctl('is-active', started['unit']) == 'inactive'
-        does('society', 'stop', AWKWARD)
+        does('host', 'stop', AWKWARD)
         assert not installed()
 
 

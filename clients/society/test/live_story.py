@@ -131,7 +131,7 @@ class Owners:
 def story(owners):
     began = time.monotonic()
     owners.types('alice', 'society', 'new', 'team', '--at', owners.wan.ip['alice'])
-    owners.wan.start('alice', *owners.command('alice', 'society', 'run', 'team'))
+    owners.wan.start('alice', *owners.command('alice', 'host', 'start', '--unsupervised', 'team'))
     alice = owners.join('alice', 'team', '--name', 'alice', '--timeout', PATIENCE)
     bob, carol = owners.invite('bob'), owners.invite('carol')
 

@@ -56,7 +56,7 @@ def replace(team, old, new):
     assert team.ask('society', 'add-host', f'{second}-host', '--name', new)['decided']
     HOSTS[new].says('ready:')
     settled(team, old, new, *stay)
-    said = [team.does('society', 'remove', f'{name}-host', old, '--host', *WAIT) for name in (*stay, new)]
+    said = [team.does('host', 'remove', f'{name}-host', old, *WAIT) for name in (*stay, new)]
     assert ['Decided' in text for text in said] == [False, False, True], said
     leaving = HOSTS.pop(old, None)
     settled(team, new, *stay)

@@ -26,7 +26,6 @@ def credentials(team):
     team.does('agent', 'do', 'alice', 'post_task', 'Write the parser', '--file', 'team', *WAIT)
     team.does('agent', 'stop', 'alice')
     says(team, 0, 'Write the parser', 'board', 'list', 'alice', 'board', *WAIT)
-    says(team, 0, b'alice'.hex(), 'map', 'list', 'alice', 'names', 'names', *WAIT)
     says(team, 0, 'alice', 'get', 'alice', '--map', 'names', *WAIT)
     team.does('collection', 'lease', 'list', 'alice', 'memory', *WAIT)
     for write in ('board', 'post', 'alice', 'board', '--body', 'Second'), ('put', 'alice', 'k', 'v', '--map', 'notes'):
@@ -56,7 +55,7 @@ def matrix(team):
                 ('agent status @', {'alice', 'solo'}, ()), ('agent do @', {'alice', 'solo'}, ()),
                 ('mcp @', described - {'team'}, {'solo'}), ('society members @', {'team', 'alice'}, ()),
                 ('restore @ --check', {'copy', 'agent-copy'}, ()), ('doctor @', everything, {'project', 'fresh'}),
-                ('up @', (), {'project', 'local', 'published'}), ('node @', (), {'team', node}),
+                ('up @', (), {'project', 'local', 'published'}), ('host start --unsupervised @', (), {'team', node}),
                 ('replay @', (), {'team', 'local', node}), ('tickets show @', (), ()),
                 ('organism @', {'alice', 'solo'}, ()), ('key show @', {'alice', 'solo', 'team', 'fresh'}, {node}),
                 ('lattice check @', (), described), ('signer keys @', (), described), ('bridge sweep @', (), {'team', node})):

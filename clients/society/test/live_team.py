@@ -204,7 +204,7 @@ def restart(team):
         team.does('get', 'dave/memory.organism.toml', 'alice', '--stale', '--key', 'dave/peer.key', '--ticket',
                   'dave/tickets/memory.ticket', status=1)
         assert 'a note' in json.dumps(alice.tool('read', surface='memory:notes', key='alice'))
-    assert 'running already' in team.does('society', 'run', 'team', status=1)
+    assert 'running already' in team.does('host', 'start', '--unsupervised', 'team', status=1)
     with team.door('carol') as carol:
         assert 'carol left' in carol.fails('refused', 'read', surface='memory:notes')['what']
 
@@ -323,8 +323,8 @@ def mistakes(team):
     team.does('society', 'invite', 'team', '--name', 'alice', '--extend', '--allowance', 0)
     assert 'only an admin' in team.does('society', 'invite', 'alice', '--name', 'y', status=1)
     assert 'no agent' in team.does('society', 'remove', 'team', 'x', status=1)
-    assert 'cannot be removed' in team.does('society', 'remove', 'team', 'founder', '--host', status=1)
-    for words in ('society', 'run', 'alice'), ('society', 'members', 'nowhere'), ('agent', 'leave', 'team'):
+    assert 'cannot be removed' in team.does('host', 'remove', 'team', 'founder', status=1)
+    for words in ('host', 'start', '--unsupervised', 'alice'), ('society', 'members', 'nowhere'), ('agent', 'leave', 'team'):
         team.does(*words, status=2)
 
 

@@ -1,4 +1,4 @@
-"""`coalition trust export`, and `check proof` beside `trust check`.
+"""`coalition trust export` and `check proof`.
 
 interop_wasm.py puts the same cases to the WebAssembly build."""
 import json
@@ -12,14 +12,12 @@ from verifier_cases import CASES, MAP, exported, proofs
 def verify(proof, trust, fingerprint):
     (s.team.folder / 'proof').write_bytes(proof)
     (s.team.folder / 'trust').write_bytes(trust)
-    ran = run('trust', 'check', 'proof', 'trust', fingerprint, '--json', cwd=s.team.folder)
+    ran = run('check', 'proof', 'proof', '--trust', 'trust', '--expect', fingerprint, '--json', cwd=s.team.folder)
+    if b'coalition.trust.v1' not in trust[:40]:  # nothing shows that it was meant as a trust file
+        assert ran.status == 2, ran
+        return {'valid': False, 'reason': ran.err}
     verdict = json.loads(ran.out)
     assert ran.status == (0 if verdict['valid'] else 1), ran
-    new = run('check', 'proof', 'proof', '--trust', 'trust', '--expect', fingerprint, '--json', cwd=s.team.folder)
-    if b'coalition.trust.v1' in trust[:40]:
-        assert (new.status, new.out) == (ran.status, ran.out), (ran, new)
-    else:  # nothing shows that it was meant as a trust file
-        assert (ran.status, new.status, new.out) == (1, 2, ''), (ran, new)
     return verdict
 
 
@@ -30,8 +28,7 @@ def no_condition_is_ignored(s):
     (s.team.folder / 'trust').write_bytes(trust)
     pinned, own = ('--trust', 'trust', '--expect', fingerprint), ('--trust', 'bob')
     check = 'check', 'proof', 'result'
-    assert s.team.does(*check, *pinned) == s.team.does('trust', 'check', 'result', 'trust', fingerprint)
-    assert s.team.ask(*check, *own) == s.team.ask('check', 'answer', 'result', '--file', 'bob') | {'verdict': 'certified'}
+    assert s.team.ask(*check, *pinned)['valid'] and s.team.ask(*check, *own)['verdict'] == 'certified'
     assert 'does not match the fingerprint' in s.team.does(*check, *pinned[:3], '0' * 64, status=1)
     assert 'add --expect' in s.team.does(*check, *pinned[:2], status=2)
     assert '--expect needs a trust file' in s.team.does(*check, *own, '--expect', '0' * 64, status=2)

@@ -31,7 +31,7 @@ grep /run/input /proc/mounts
 sh -c 'true & echo $! >/tmp/orphan'
 while [ -e /proc/$(cat /tmp/orphan) ]; do :; done
 coalition image check --print-quote $(ls /run/input/other.json)
-coalition node --found /etc/node.toml &
+coalition host start --unsupervised --found /etc/node.toml &
 trap 'kill $!; wait $!; exit $((40 + $?))' TERM
 echo serving
 wait

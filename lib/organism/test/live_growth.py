@@ -110,7 +110,7 @@ def through_a_replica(bed, old, new):
     peer, listen = run(STOCK, 'key', 'new', bed.folder / 'replica.key').stdout.strip(), f'127.0.0.1:{free_port()}'
     (bed.folder / 'replica.toml').write_text(f'key = "replica.key"\nlisten = "{listen}"\ndir = "replica"\n'
                                              'components = [{ file = "first.toml", replica = true }]\n')
-    with subprocess.Popen([bed.folder / 'first', 'node', bed.folder / 'replica.toml'], stdout=sys.stderr) as node:
+    with subprocess.Popen([bed.folder / 'first', 'host', 'start', '--unsupervised', bed.folder / 'replica.toml'], stdout=sys.stderr) as node:
         try:
             for client, shown in (old, '[{"amount":2},'), (new, '[{"amount":2,"memo":"rent"},'):
                 words = '--component', 'bank', '--map', 'accounts', 'ann', '--watch', '--count', '1', '--through', f'{peer}@{listen}'

@@ -41,7 +41,7 @@ def send(notary, command, **arguments):
 
 
 def items(notary, stream, n):
-    status, out, lines = run('stream', 'tail', notary.dir, stream, '--oldest', '--count', n, '--json')
+    status, out, lines = run('get', notary.dir, '--stream', stream, '--oldest', '--count', n, '--json')
     assert status == 0, lines
     return [json.loads(line)['value'] for line in out.splitlines()]
 

@@ -305,11 +305,11 @@ def settings(folder):
         up.kill([member])
         assert 'query_ms = 123' in run(*words(up, 'ask1', 'loop'))[2][0]
     configure({}, COALITION_RULES_TIME_MS='1s')
-    refused(2, 'COALITION_RULES_TIME_MS must be a whole number', 'node', config)
+    refused(2, 'COALITION_RULES_TIME_MS must be a whole number', 'host', 'start', '--unsupervised', config)
     configure({})
     with open(config, 'a', encoding='utf-8') as file:
         file.write('memory_mib = 0\n')
-    refused(2, 'memory_mib', 'node', config)
+    refused(2, 'memory_mib', 'host', 'start', '--unsupervised', config)
 
 
 def defaults(folder):

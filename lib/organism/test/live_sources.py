@@ -102,7 +102,7 @@ def further_sources(folder):
 
 @contextlib.contextmanager
 def serving(config, *options):
-    with subprocess.Popen([PROGRAM, 'node', config, *options], stdout=sys.stderr) as node:
+    with subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', config, *options], stdout=sys.stderr) as node:
         try:
             yield
         finally:

@@ -248,7 +248,8 @@ int main(int argc, char **argv)
     static const struct coa_service *services[MK_COUNT(organisms) + 1];
     const char *hold = getenv("RUNAWAY_HOLD"); /* no node starts while that file exists */
 
-    while (hold != NULL && argc > 1 && strcmp(argv[1], "node") == 0 && access(hold, F_OK) == 0)
+    while (hold != NULL && argc > 3 && strcmp(argv[3], "--unsupervised") == 0 &&
+           access(hold, F_OK) == 0)
         poll(NULL, 0, 10);
     organisms[0].revision = getenv("RUNAWAY_UPGRADE") != NULL;
     for (size_t i = 0; i < MK_COUNT(organisms); i++)

@@ -8,7 +8,7 @@ import tempfile
 
 from live_bed import ROOT
 
-from mosaik._memory import events_of
+from coalition._memory import events_of
 
 PROPHET = pathlib.Path(ROOT, 'examples/agents/prophet')
 LONG = os.environ.get('TEST_LONG') == '1'

@@ -22,27 +22,27 @@ from live_bed import PROGRAM, ROOT, ask, run
 from service_bed import PYTHON_ENV, Running, organism, shifted_clock
 from tap import PATIENCE, play
 
-import mosaik
-from mosaik import aio, span
-from mosaik._heir import Heir
-from mosaik._variants import TRIAL, TRIAL_TAG
-from mosaik.atlas import Atlas
-from mosaik.chronicle import Chronicle
-from mosaik.compute import Compute
-from mosaik.market import Market
-from mosaik.replay import replay
-from mosaik.reputation import Reputation
-from mosaik.voice import Voice
+import coalition
+from coalition import aio, span
+from coalition._heir import Heir
+from coalition._variants import TRIAL, TRIAL_TAG
+from coalition.atlas import Atlas
+from coalition.chronicle import Chronicle
+from coalition.compute import Compute
+from coalition.market import Market
+from coalition.replay import replay
+from coalition.reputation import Reputation
+from coalition.voice import Voice
 
 raises = unittest.TestCase().assertRaisesRegex
-ALONE = f'committee = ["{mosaik.peer_of(bytes(32))}@127.0.0.1:7401"]'  # `up` runs one member
+ALONE = f'committee = ["{coalition.peer_of(bytes(32))}@127.0.0.1:7401"]'  # `up` runs one member
 MANDATE = 'may = { say = "999/h", forecast = "999/h", renew = "9/h" }'
 TRIALS = 'reputation = "weather"\nvariants = { wet = [10, 90] }\nstaged = 2\nleast = 2\ncost = 100\n'
 WORKLOAD = f'workload = "{ROOT}/organisms/compute/example.workload.toml"\n'
 HOUR_MS = 3_600_000
 LIVE = '''
 import asyncio, sys
-from mosaik import aio
+from coalition import aio
 class Silent(aio.Policy):
     def __init__(self, wet):
         pass
@@ -86,7 +86,7 @@ class Bed:
             text += f'[{module}]\ninstance = "default"\nacl = []\n{ALONE}\n{keys}\n'
         (self.folder / 'coalition.toml').write_text(text)
         self.up = Running(folder, str(self.folder / 'coalition.toml'), *(f'--with={file}' for file in files.values()))
-        self.file, self.world = self.up.file, mosaik.Agent(key=mosaik.new_key())
+        self.file, self.world = self.up.file, coalition.Agent(key=coalition.new_key())
 
     def make(self, name):
         if name not in self.made:
@@ -108,7 +108,7 @@ class Bed:
 
     def publish(self, stream, **fields):
         bond = self.bond('weather')
-        self.heads[stream] = mosaik.append(bond, bond.surface(stream), {'seq': next(self.numbers), **fields},
+        self.heads[stream] = coalition.append(bond, bond.surface(stream), {'seq': next(self.numbers), **fields},
                                            timeout=PATIENCE).version
 
     def card(self, home, valid_ms=HOUR_MS):
@@ -128,7 +128,7 @@ class Bed:
 
     @contextlib.contextmanager
     def question(self, outcome=1):
-        id = mosaik.id_of(str(next(self.numbers)))
+        id = coalition.id_of(str(next(self.numbers)))
         self.publish('questions', question=id, event={'Ask': {'outcomes': 2, 'closes_ms': now_ms() + HOUR_MS, 'text': ''}})
         try:
             yield id
@@ -182,14 +182,14 @@ async def mistakes(bed):
             ('patience = 0', r'agent.toml:\d+.*patience'), ('flor = 0.5', r'agent.toml:\d+.*flor'),
             ('burn = "1000"', 'burn is ambiguous'),
             ('market = "bazaar"', 'life.market.*bazaar'), ('variants = { dry = [1] }', 'only vary.*dry'))):
-        with raises((ValueError, mosaik.MosaikError), complaint):
+        with raises((ValueError, coalition.MosaikError), complaint):
             async with bed.agent(home=bed.home(f'wrong{number}', life)) as me:
                 await me.live(Steady)
     home = bed.home('unfit')
     with raises(ValueError, '`params`.*agent.toml.*dry'):
         async with bed.agent(home=home) as me:
             await me.live(lambda wet, dry: Steady(wet))
-    replayed = subprocess.run([sys.executable, '-m', 'mosaik.replay', home], env=PYTHON_ENV, capture_output=True, text=True)
+    replayed = subprocess.run([sys.executable, '-m', 'coalition.replay', home], env=PYTHON_ENV, capture_output=True, text=True)
     assert replayed.returncode == 2 and 'no agent has lived there' in replayed.stderr, replayed
 
 
@@ -200,10 +200,10 @@ async def constitution(bed):
     (home / 'agent.toml').write_text((home / 'agent.toml').read_text().replace(bed.ids['weather'], bed.ids['market']))
     with bed.question():
         async with bed.agent(home=home) as me:
-            with raises(mosaik.Refused, '^judges'):
+            with raises(coalition.Refused, '^judges'):
                 await me.forecast((await me.read('weather:questions', limit=1))[0].ref, [50, 50])
     async with bed.living(home := bed.home('twice')), bed.agent(home=home) as second:
-        with raises(mosaik.MosaikError, 'runs already'):
+        with raises(coalition.MosaikError, 'runs already'):
             await second.live(Steady)
 
 
@@ -237,7 +237,7 @@ async def own_stream(bed):
         cites = (await reader.verify(claim.ref)).cites
         assert cites[0].startswith('weather:evenings#')
         assert await me.publish('claims', claim.value['value'], cites=cites, once='first') == claim.ref
-        with raises(mosaik.Refused, ''):
+        with raises(coalition.Refused, ''):
             await me._act('say', None, text='not of that layout', extra={'value': 'ff'})
         with raises(ValueError, 'has no "acts:LAYOUT"'):
             await me.publish('acts', '')
@@ -257,7 +257,7 @@ async def newcomer(bed):
         assert (await me.read('newcomer:acts'))[0].value['body'].startswith(b'retired: low')
     async with bed.living(home) as me:
         assert await me.life == 'low' and len(acts(home, 'say')) == 1
-        with raises(mosaik.MosaikError, '^retired$'):
+        with raises(coalition.MosaikError, '^retired$'):
             await drain(me, 'newcomer:forecasts')
 
 
@@ -268,18 +268,18 @@ async def succession(bed):
                     f'successor = ["adopted", {{ named = "{bed.ids["heir"]}" }}]')
     atlas = Atlas(bed.bond('atlas'), timeout=PATIENCE)
     active = atlas.get(bed.ids['elder'])
-    atlas.set_operator(bed.ids['elder'], key_of(bed.up.key), mosaik.peer_of(key_of(home / 'operator.key')))
+    atlas.set_operator(bed.ids['elder'], key_of(bed.up.key), coalition.peer_of(key_of(home / 'operator.key')))
     bed.card(home)
     async with bed.living(home) as me, bed.agent(others=[home]) as follower:
         await eventually(lambda: events(home, 'beat'))
         bed.card(home, valid_ms=-1)
         assert [(await bed.window(home))['mean'] for _ in range(2)] == [3000, 0] and await me.life == 'low'
-        with raises(mosaik.MosaikError, 'replacement heir ' + bed.ids['heir']):
+        with raises(coalition.MosaikError, 'replacement heir ' + bed.ids['heir']):
             await drain(follower, 'elder:acts')
     card = atlas.get(bed.ids['elder'])
     assert (card['status'], card['version']) == ('Retired', active['version'] + 2)
     atlas.publish(bed.ids['heir'], key_of(bed.up.key), role='heir', status='Retiring', successor_hint=bed.ids['elder'])
-    with raises(mosaik.Refused, 'loop'):
+    with raises(coalition.Refused, 'loop'):
         atlas.successors(bed.ids['elder'])
     beat, = [e for e in Chronicle(bed.world, bed.file, timeout=PATIENCE).entries() if e['author'] == bed.made['elder']['peer']]
     assert beat['payload'].startswith(card['member_id'] + ask('organism', str(home / 'agent.toml'))['content_hash']), beat
@@ -353,7 +353,7 @@ class Counting(Steady):
 async def compaction(bed):
     """its journal begins again while it lives; the policy forgets with it, so each word replays"""
     home, counts = bed.home('aged'), []
-    with mock.patch('mosaik._memory._SPARE_BYTES', 0):
+    with mock.patch('coalition._memory._SPARE_BYTES', 0):
         for _ in range(2):
             async with bed.agent(home=home) as me:
                 life = asyncio.ensure_future(me.live(Counting))
@@ -388,7 +388,7 @@ async def no_renewal(bed):
         bed.card(home, valid_ms=-1)
         while not (await bed.window(home))['retire']:
             pass
-        with raises(mosaik.MosaikError, 'replacement bound.shadow'):
+        with raises(coalition.MosaikError, 'replacement bound.shadow'):
             await drain(me, 'bound:acts')
         with bed.question() as id:
             bed.evening()
@@ -402,13 +402,13 @@ async def top_up(bed):
                     clock='')
     provider = Compute(bed.bond('compute'), PATIENCE)
     provider.register(64_000, 64_000, core_hour_microusd=36_000)
-    with mosaik.Agent(key=mosaik.new_key()) as dear:
+    with coalition.Agent(key=coalition.new_key()) as dear:
         Compute(dear.bind_file(bed.file, 'compute'), PATIENCE).register(1000, 1000, core_hour_microusd=72_000)
     async with bed.living(home) as me:
         await eventually(lambda: any('its provider' in e['failure'] for e in events(home, 'rented')))
         while not any(e['paid'] for e in events(home, 'rented')):
             for job in provider.jobs():
-                with contextlib.suppress(mosaik.Refused):  # the grant has lapsed meanwhile
+                with contextlib.suppress(coalition.Refused):  # the grant has lapsed meanwhile
                     provider.log(job['id'], job['valid_from'], job['valid_from'] + 1000, final=True)
             await asyncio.sleep(0.1)
     async with bed.agent(home=home) as me:
@@ -438,7 +438,7 @@ async def moving(bed):
         (home / 'arrival.json').write_text(json.dumps({'ends_ms': now_ms(), 'provider': '00' * 20, 'purse': {}}))
         async with bed.living(home) as me:
             assert await me.life == 'evicted'
-            with raises(mosaik.MosaikError, '^retired$'):
+            with raises(coalition.MosaikError, '^retired$'):
                 await drain(me, 'lodger:acts')
 
 
@@ -448,7 +448,7 @@ async def impostor(bed):
     home, other = bed.home('wary', WORKLOAD), bed.home('wary.2')
     (home / 'move.toml').write_text('run = "true"')
     plan = {'name': 'wary.2', 'role': 'wary.2', 'keeps_name': False, 'content': {'params': {'wet': 90}}, 'run': 'true',
-            'operator': mosaik.peer_of(key_of(other / 'operator.key'))}
+            'operator': coalition.peer_of(key_of(other / 'operator.key'))}
     with mock.patch.dict(os.environ, PATH=os.path.dirname(os.path.abspath(PROGRAM))):
         async with bed.agent(home=home) as me:
             heir = Heir(me, home, (await me._call('self'))['life']['workload'], await me._call('moving'))
@@ -480,10 +480,10 @@ async def wrong_clock(bed):
 
 def sell(bed, home):
     """A lot that is settled in the agent's favour."""
-    with mosaik.Agent(key=key_of(home / 'peer.key')) as agent:
+    with coalition.Agent(key=key_of(home / 'peer.key')) as agent:
         seller = Market(agent.bind_file(bed.file, 'market'), PATIENCE)
         for seconds in itertools.count(1):
-            with contextlib.suppress(mosaik.Refused):  # it closed before the bid came
+            with contextlib.suppress(coalition.Refused):  # it closed before the bid came
                 lot = seller.post(seconds / 2)
                 Market(bed.bond('market'), PATIENCE).bid(lot, [(1, 500)]).wait(PATIENCE)
                 return seller.settle(lot, bed.world.peer)
@@ -491,7 +491,7 @@ def sell(bed, home):
 
 @contextlib.contextmanager
 def enrolled(bed, name, role='voice', key=None):
-    with mosaik.Agent(key=key or mosaik.new_key(), dir=bed.folder / f'{name}.voice', listen='127.0.0.1:0', components=True) as agent:
+    with coalition.Agent(key=key or coalition.new_key(), dir=bed.folder / f'{name}.voice', listen='127.0.0.1:0', components=True) as agent:
         voice = Voice(agent, name, 'questions' if role == 'judge' else 'forecasts')
         voice.enrol(agent.bind_file(bed.file, 'reputation'), role, PATIENCE)
         yield voice

@@ -13,7 +13,7 @@ from tap import until
 
 from image import pack
 from lab import output
-from mosaik import MosaikError
+from coalition import MosaikError
 
 PROVIDERS = 'cheap', 'dear'
 

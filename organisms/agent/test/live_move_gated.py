@@ -18,11 +18,11 @@ from life_bed import events
 from move_bed import Bed, main
 from tap import PATIENCE, until
 
-import mosaik
+import coalition
 from image import pack
 from lab import HUB, output
-from mosaik import aio
-from mosaik.reputation import Reputation
+from coalition import aio
+from coalition.reputation import Reputation
 
 POLICY = Path(__file__).resolve().with_name('gated_nomad.py')
 HEAD = 'schema_version = 1\nkind = "organism"\nname = "{}"\ncommittee = ["{}"]\n'
@@ -54,16 +54,16 @@ FOLLOWS = {'proud': 'weather:days', 'guest': 'vault:days', 'both': 'vault:days'}
 check = unittest.TestCase()
 
 
-def coalition(*words):
+def cli(*words):
     return output('coalition', *words).strip()
 
 
 def peer(key):
-    return coalition('key', 'show', key).split()[0]
+    return cli('key', 'show', key).split()[0]
 
 
 def stable_id(name):
-    return coalition('stable-id', name).split()[0]
+    return cli('stable-id', name).split()[0]
 
 
 def edit(path, old, new):
@@ -74,18 +74,18 @@ def edit(path, old, new):
 
 class Gated(Bed):
     def describe(self, contact):
-        coalition('key', 'new', 'operator.key')
+        cli('key', 'new', 'operator.key')
         operator = peer('operator.key')
         edit('weather.toml', 'kind ', f'operator = "{operator}"\nkind ')
         os.mkdir('scorer')  # a node cannot observe a judge that it runs itself
-        scorer = coalition('host', 'init', HUB + ':7702', '--dir', 'scorer')
+        scorer = cli('host', 'init', HUB + ':7702', '--dir', 'scorer')
         Path('reputation.toml').write_text(HEAD.format('reputation', scorer) + REPUTATION.format(operator))
         return super().describe(contact) + ('\n[[organism]]\nrole = "reputation"\nconfig = "reputation.toml"\n'
                                             f'stable_id = "{stable_id("reputation")}"\n')
 
     def run_hub(self, file):
-        coalition('host', 'configure', file, '--dir', 'scorer', '--found', '--http', 9466)
-        self.start('scorer.log', 'coalition', 'node', 'scorer/node.toml')
+        cli('host', 'configure', file, '--dir', 'scorer', '--found', '--http', 9466)
+        self.start('scorer.log', 'coalition', 'host', 'start', '--unsupervised', 'scorer/node.toml')
         super().run_hub(file)
 
     def make(self, name, hops):
@@ -96,11 +96,11 @@ class Gated(Bed):
 
     def open_harbour(self):
         os.mkdir('harbour')
-        contact = coalition('host', 'init', HUB + ':7701', '--dir', 'harbour')
-        coalition('key', 'new', 'harbour.key')
+        contact = cli('host', 'init', HUB + ':7701', '--dir', 'harbour')
+        cli('key', 'new', 'harbour.key')
         peers = json.dumps([peer('guest/peer.key'), peer('both/peer.key')])
         Path('harbour.toml').write_text(HARBOUR.format(operator=peer('harbour.key'), peers=peers, contact=contact))
-        root = re.search(r'"tickets_root": *"(\w+)"', coalition('freeze', 'harbour.toml', '--json'))[1]
+        root = re.search(r'"tickets_root": *"(\w+)"', cli('freeze', 'harbour.toml', '--json'))[1]
         Path('vault.toml').write_text(HEAD.format('vault', contact) + VAULT.format(root=root, contact=contact))
         self.harbour = None
         self.allow_transfers()
@@ -112,18 +112,18 @@ class Gated(Bed):
             self.harbour.terminate()
             self.harbour.wait()
         else:
-            coalition('host', 'configure', 'harbour.toml', 'vault.toml', '--dir', 'harbour', '--found', '--http', 9465)
-        self.harbour = self.start('harbour.log', 'coalition', 'node', 'harbour/node.toml')
-        coalition('committee', 'vault.toml', '--wait', '--timeout', 60)
+            cli('host', 'configure', 'harbour.toml', 'vault.toml', '--dir', 'harbour', '--found', '--http', 9465)
+        self.harbour = self.start('harbour.log', 'coalition', 'host', 'start', '--unsupervised', 'harbour/node.toml')
+        cli('committee', 'vault.toml', '--wait', '--timeout', 60)
 
     def request(self, key, path, *options):
-        coalition('tickets', 'request', 'harbour.toml', '--key', key, '--aud', stable_id('vault'), '-o', path, *options)
+        cli('tickets', 'request', 'harbour.toml', '--key', key, '--aud', stable_id('vault'), '-o', path, *options)
 
     def add_day(self, rain):
-        with mosaik.Agent(key=bytes.fromhex(Path('harbour.key').read_text().split()[-1]),
+        with coalition.Agent(key=bytes.fromhex(Path('harbour.key').read_text().split()[-1]),
                           tickets=[Path('harbour.ticket').read_bytes()]) as keeper:
             bond = keeper.bind_file('vault.toml', 'vault').wait(PATIENCE)
-            mosaik.append(bond, bond.surface('days'), {'seq': next(self.numbers), 'rain': rain}, timeout=PATIENCE)
+            coalition.append(bond, bond.surface('days'), {'seq': next(self.numbers), 'rain': rain}, timeout=PATIENCE)
 
     def live(self):
         name = self.home.name
@@ -141,7 +141,7 @@ class Gated(Bed):
         assert not events(self.home, 'rental') and not events(self.home, 'move')
 
     def card(self, key):
-        with mosaik.Agent() as me:
+        with coalition.Agent() as me:
             return Reputation(me.bind_file('world.toml', 'reputation').wait(PATIENCE)).of(key)
 
     def find(self, file, surface, wanted, key='staff.key'):
@@ -166,7 +166,7 @@ class Gated(Bed):
             for question in [question for question, at_ms in closing.items() if at_ms + 500 < now_ms]:
                 self.publish('questions', question=question, event={'Answer': {'outcome': outcome}})
                 del closing[question]
-            closing[question := mosaik.id_of(str(next(self.numbers)))] = now_ms + 2000
+            closing[question := coalition.id_of(str(next(self.numbers)))] = now_ms + 2000
             self.publish('questions', question=question, event={'Ask': {'outcomes': 2, 'closes_ms': closing[question], 'text': ''}})
             return wanted(self.card(key)['score_bps'])
         until(is_reached, 'a score', self.patience)
@@ -180,7 +180,7 @@ class Gated(Bed):
     def earn_floor(self, *more):
         """An agent needs a card before it can require one of itself."""
         self.live()
-        coalition('enrol', 'world.toml', 'reputation', self.home / 'agent.deployment', '--key', self.home / 'operator.key')
+        cli('enrol', 'world.toml', 'reputation', self.home / 'agent.deployment', '--key', self.home / 'operator.key')
         self.score(peer(self.home / 'peer.key'), 1, lambda score: score > 7000)
         self.stop()
         clauses = [f'{{ require = "reputation", organism = "{stable_id("reputation")}", floor = 0.6 }}', *more]
@@ -206,7 +206,7 @@ class Gated(Bed):
                 return await reader.read('vault:days', limit=1)
         try:
             return bool(asyncio.run(read()))
-        except mosaik.Refused:
+        except coalition.Refused:
             return False
 
     def sees_new_day(self, home):
@@ -233,12 +233,12 @@ def opens(bed):
         bed.request(f'{name}/peer.key', f'{name}/tickets/vault.ticket', '--scope', 'read')
         os.mkdir(f'{name}/with')
         Path(name, 'with/vault.toml').write_text(Path('vault.toml').read_text())
-    coalition('deploy', 'weather.toml', '--component', 'example.weather', '--key', 'operator.key', '-o', 'weather.deployment')
-    coalition('enrol', 'world.toml', 'reputation', 'weather.deployment', '--as', 'judge', '--key', 'operator.key')
-    coalition('key', 'new', 'staff.key')
-    coalition('reputation', 'staff', 'world.toml', 'reputation', '--peers', peer('staff.key'), peer('scorer/node.key'),
+    cli('deploy', 'weather.toml', '--component', 'example.weather', '--key', 'operator.key', '-o', 'weather.deployment')
+    cli('enrol', 'world.toml', 'reputation', 'weather.deployment', '--as', 'judge', '--key', 'operator.key')
+    cli('key', 'new', 'staff.key')
+    cli('reputation', 'staff', 'world.toml', 'reputation', '--peers', peer('staff.key'), peer('scorer/node.key'),
               '--key', 'operator.key')
-    until(lambda: len(coalition('compute', 'list', 'coalition.json', 'providers', '--json').splitlines()) == 2, 'cards')
+    until(lambda: len(cli('compute', 'list', 'coalition.json', 'providers', '--json').splitlines()) == 2, 'cards')
 
 
 def floor(bed):
@@ -258,7 +258,7 @@ def floor(bed):
     key = peer(there / 'peer.key')
     bed.keeps_score(key)
     for stranger in None, 'proud/move/reader.key':
-        with check.assertRaisesRegex(mosaik.Refused, 'ReputationFloor|does not let you'):
+        with check.assertRaisesRegex(coalition.Refused, 'ReputationFloor|does not let you'):
             bed.find('proud', 'proud:acts', lambda _: True, key=stranger)
     bed.score(key, 0, lambda score: score < 6000)
     until(lambda: bed.ask() and 'ReputationFloor' in (there.parent / 'log').read_text(), 'a refused forecast', bed.patience)
@@ -280,7 +280,7 @@ def ticket(bed):
     bed.sees_new_day(there)
     assert not bed.reads_vault('guest')
     assert bed.reads_vault(there)
-    coalition('tickets', 'revoke', 'harbour.toml', '--key', 'harbour.key', '--sub', peer('guest/peer.key'), '--yes')
+    cli('tickets', 'revoke', 'harbour.toml', '--key', 'harbour.key', '--sub', peer('guest/peer.key'), '--yes')
     until(lambda: not bed.reads_vault(there), 'the revocation', bed.patience)
 
 

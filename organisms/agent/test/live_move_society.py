@@ -82,7 +82,7 @@ def earns(bed):
     bed.open()
     bed.provide('cheap', 2, '0.0001')
     output('coalition', 'society', 'new', 'team', '--at', HUB + ':7900')
-    bed.start('team.log', 'coalition', 'society', 'run', 'team')
+    bed.start('team.log', 'coalition', 'host', 'start', '--unsupervised', 'team')
     until(lambda: subprocess.run('coalition agent join team --name alice', shell=True, capture_output=True).returncode == 0, 'a host')
     output('coalition', 'society', 'invite', 'team', '--name', 'bob', '--allowance', 0)
     output('coalition', 'agent', 'join', 'bob.invite', '--yes')

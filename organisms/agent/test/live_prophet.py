@@ -20,12 +20,12 @@ from seattle import YEAR, Card, Seattle, series
 from service_bed import PYTHON_ENV, Running
 from tap import PATIENCE, Missing, note, play, until
 
-import mosaik
-from mosaik import aio
-from mosaik._door import rule
-from mosaik._variants import staged
-from mosaik._memory import word_of
-from mosaik.replay import replay
+import coalition
+from coalition import aio
+from coalition._door import rule
+from coalition._variants import staged
+from coalition._memory import word_of
+from coalition.replay import replay
 
 VARIANTS = [(order, half) for order in range(4) for half in (8, 15, 30, 60, 120, 365)]
 LIMITS = {'over': 30, 'floor': 5200, 'author': 5000, 'grace': 365, 'patience': 60, 'fresh': 0, 'unread': 2}
@@ -133,7 +133,7 @@ def agrees_with(path, name, days):
         text = file.read_text()
         for step in stated['chain']['deployments']:
             file.write_text(text.replace('half = 30, order = 0', 'order = {order}, half = {half}'.format(**step)))
-            assert mosaik.fingerprint(file) == step['organism_id']
+            assert coalition.fingerprint(file) == step['organism_id']
 
 
 def vectors():
@@ -152,7 +152,7 @@ def public_vectors():
 # prophet.py, but it dies before the marker of the first renewal that it has made itself.
 DOOMED = '''
 import os, runpy, sys
-from mosaik.aio import Agent
+from coalition.aio import Agent
 call, tools = Agent._call, set()
 async def fatal(self, tool, **arguments):
     tools.add(tool)
@@ -225,7 +225,7 @@ def live(days, renews, kills):
         home, peer = make_home(folder)
         if not renews:
             (home / 'agent.toml').write_text((home / 'agent.toml').read_text().replace('variants', '# variants'))
-        with Running(folder, str(PROPHET / 'coalition.toml'), f'--with={PROPHET}/seattle.toml') as up, mosaik.Agent() as world:
+        with Running(folder, str(PROPHET / 'coalition.toml'), f'--with={PROPHET}/seattle.toml') as up, coalition.Agent() as world:
             with Supervisor(up.file, home) as agent:
                 for score in Seattle(world, up.file, str(home), peer).play(days, PATIENCE):
                     scores.append(score)
@@ -237,7 +237,7 @@ def live(days, renews, kills):
                 assert agent.kills >= max(len(renewals(expected)), 1)
             assert (got := lived(up.file, home, scores)) == expected, got
         assert sum(not d['shadow'] for d in json.loads((home / 'deployments.json').read_text() if renews else '[]')) == len(renewals(expected))
-        said = subprocess.run([sys.executable, '-m', 'mosaik.replay', home, '--json'], env=PYTHON_ENV, stdout=subprocess.PIPE, check=True)
+        said = subprocess.run([sys.executable, '-m', 'coalition.replay', home, '--json'], env=PYTHON_ENV, stdout=subprocess.PIPE, check=True)
         assert json.loads(said.stdout)['alike'] == len(acts(home, 'forecast'))
         assert replay(home, lambda order, half: Rain(order, half + 1))[1]['question'].startswith('weather:questions#')
 

@@ -60,7 +60,7 @@ def open_broker(bed):
     for key in Path('made/seats').glob('*.key'):
         if not key.stem.startswith(('operator', 'worker')):
             configure(key.stem, key.stem)
-            bed.start(key.stem + '.out', 'coalition', 'node', key.stem)
+            bed.start(key.stem + '.out', 'coalition', 'host', 'start', '--unsupervised', key.stem)
 
 
 def listens(name):

@@ -13,9 +13,9 @@ from live_bed import PROGRAM, ROOT
 from service_bed import PYTHON_ENV
 from tap import PATIENCE, note, play, skip_all, until
 
-import mosaik
-from mosaik import aio
-from mosaik._memory import events_of
+import coalition
+from coalition import aio
+from coalition._memory import events_of
 
 EXAMPLE = Path(ROOT, 'examples/agents/move')
 PROGRAMS = Path(PROGRAM).resolve().parent.parent
@@ -30,12 +30,12 @@ class Bed(Lab):
     numbers = itertools.count(1)
 
     def publish(self, stream, **fields):
-        with mosaik.Agent() as judge:
+        with coalition.Agent() as judge:
             bond = judge.bind_file('weather.toml', 'example.weather').wait(PATIENCE)
-            mosaik.append(bond, bond.surface(stream), {'seq': next(self.numbers), **fields}, timeout=PATIENCE)
+            coalition.append(bond, bond.surface(stream), {'seq': next(self.numbers), **fields}, timeout=PATIENCE)
 
     def ask(self):
-        question = mosaik.id_of(str(next(self.numbers)))
+        question = coalition.id_of(str(next(self.numbers)))
         self.publish('questions', question=question,
                      event={'Ask': {'outcomes': 2, 'closes_ms': int(time.time() * 1000) + 3_600_000, 'text': ''}})
         return question

@@ -10,9 +10,9 @@ import signal
 import time
 from pathlib import Path
 
-import mosaik
+import coalition
 from frame import PATIENCE, ROOT, facts, main, refused, run, until, write
-from mosaik.almanac import Almanac
+from coalition.almanac import Almanac
 from service_bed import Running
 
 WAIT = ('--timeout', int(PATIENCE))
@@ -24,7 +24,7 @@ def looks_up(folder):
     """ticks are followed and looked up, and two feeds are joined on them"""
     feeds = [word for name in ('east', 'west') for word in (
         '--with', f'{ROOT}/organisms/correlate/example/{name}.toml', '--source', f'feed.{name}=exec:{EXAMPLES}/prices')]
-    with Running(folder, str(EXAMPLES / 'join_on_ticks.toml'), *feeds) as up, mosaik.Agent() as agent:
+    with Running(folder, str(EXAMPLES / 'join_on_ticks.toml'), *feeds) as up, coalition.Agent() as agent:
         lines = run('almanac', 'tail', up.dir, '--oldest', '-n', 3, '--json', *WAIT)[1].splitlines()
         ticks = [json.loads(line) for line in lines]
         assert [t['seq'] for t in ticks] == [1, 2, 3]

@@ -14,9 +14,9 @@ import urllib.error
 import urllib.request
 from unittest import TestCase
 
-import mosaik
+import coalition
 from frame import PATIENCE, PROGRAM, facts, refused, run, until, write
-from mosaik.atlas import Atlas, verify_directory
+from coalition.atlas import Atlas, verify_directory
 from service_bed import Running
 from tap import play
 
@@ -24,7 +24,7 @@ WAIT = ('--timeout', str(int(PATIENCE)))
 A, B, OUTSIDE = 'a' * 64, 'b' * 64, 'c' * 64
 FILE = ('schema_version = 1\ninstance_name = "two"\n[atlas]\ninstance = "default"\nacl = []\n'
         f'[[organism]]\nrole = "a"\nstable_id = "{A}"\n[[organism]]\nrole = "b"\nstable_id = "{B}"\n')
-SECOND, THIRD = mosaik.new_key(), mosaik.new_key()
+SECOND, THIRD = coalition.new_key(), coalition.new_key()
 raises = TestCase().assertRaisesRegex
 
 
@@ -35,18 +35,18 @@ def publish(up, member, *options):
 def operators(up, atlas):
     """a card is handed on, and only its present operator publishes it or hands it on"""
     hand = ('atlas', 'set-operator', up.file, '--member', B, '--key', up.key, *WAIT, '--to')
-    assert facts(*hand, mosaik.peer_of(SECOND))['version'] == 1
-    assert facts(*hand, mosaik.peer_of(SECOND))['version'] == 1
-    refused(1, 'not by the operator before', *hand, mosaik.peer_of(THIRD))
+    assert facts(*hand, coalition.peer_of(SECOND))['version'] == 1
+    assert facts(*hand, coalition.peer_of(SECOND))['version'] == 1
+    refused(1, 'not by the operator before', *hand, coalition.peer_of(THIRD))
     refused(1, "not this member's operator", *publish(up, B))
-    atlas.set_operator(B, SECOND, mosaik.peer_of(THIRD))
+    atlas.set_operator(B, SECOND, coalition.peer_of(THIRD))
     for member, key in (B, SECOND), (A, THIRD):
-        with raises(mosaik.Refused, 'operator'):
+        with raises(coalition.Refused, 'operator'):
             atlas.publish(member, key)
-    with raises(mosaik.Refused, 'catalogue'):
+    with raises(coalition.Refused, 'catalogue'):
         atlas.publish(OUTSIDE, THIRD, role='c')
     assert atlas.publish(B, THIRD, endpoint_hints=['\x1b[2J"é']) == 2
-    assert atlas.get(B)['operator'] == mosaik.peer_of(THIRD)
+    assert atlas.get(B)['operator'] == coalition.peer_of(THIRD)
     assert r'"\u001b[2J\"é"' in run('atlas', 'get', up.file, B, *WAIT)[1]
 
 
@@ -75,7 +75,7 @@ def successors(up, atlas):
     assert facts(*follow) == {'stable_id': OUTSIDE, 'has_card': False}
     atlas.publish(B, THIRD, successor_hint=A)
     assert 'loop' in str(run(*follow)[2])
-    with raises(mosaik.Refused, 'loop'):
+    with raises(coalition.Refused, 'loop'):
         atlas.successors(A)
 
 
@@ -104,12 +104,12 @@ def directory(up, atlas):
         forge(forged := copy.deepcopy(good))
         refused(1, 'forged.json', 'atlas', 'verify', up.file, write(up.dir, 'forged.json', json.dumps(forged)))
     until(lambda: 's old' in str(run('atlas', 'verify', up.file, up.dir + '/saved.json', '--max-age', 1)[2]), 'its age')
-    with raises(mosaik.Stale, 's old'):
+    with raises(coalition.Stale, 's old'):
         verify_directory(saved, up.file, max_age=0.001)
 
 
 with tempfile.TemporaryDirectory() as folder, Running(folder, write(folder, 'two.toml', FILE), '--http') as running:
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         failed = play((operators, watching, successors, directory), running,
                       Atlas(agent.bind_file(running.file, 'atlas'), timeout=PATIENCE))
 sys.exit(1 if failed else 0)

@@ -16,8 +16,8 @@ from live_bed import ask, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, NotFound, Refused, TimedOut, aio, read_key
-from mosaik.board import Board
+from coalition import Agent, NotFound, Refused, TimedOut, aio, read_key
+from coalition.board import Board
 
 WAIT = ('-t', str(PATIENCE))
 LARGE = 16000

@@ -29,7 +29,7 @@ START = '''cd /etc/node
 pinned() {{ coalition organism "/run/input/$1.toml" | grep -qx "mr_config_id  *$2"; }}
 pinned diverted {feed} || echo "another content is refused"
 pinned feed {feed} && pinned bridge {bridge} || exit 1
-coalition node --found node.toml || exec coalition node --found feed-alone.toml
+coalition host start --unsupervised --found node.toml || exec coalition host start --unsupervised --found feed-alone.toml
 '''
 
 
@@ -100,7 +100,7 @@ class Shop(Site):
         return self.enter_context(Guest(image, emulator=self.emulator, input=self.given, forward=[self.port], more=['--outgoing']))
 
     def read_feed(self):
-        return run('stream', 'tail', self.feed, 'feed', 'records', '--oldest', '-n', '1', '--json', *self.attest, *WAIT, timeout=BOOT_PATIENCE)
+        return run('get', self.feed, '-c', 'feed', '--stream', 'records', '--oldest', '-n', '1', '--json', *self.attest, *WAIT, timeout=BOOT_PATIENCE)
 
 
 def other_image(s):

@@ -14,8 +14,8 @@ from rail_bed import Rail, due
 from service_bed import example, organism
 from tap import PATIENCE, until
 
-from mosaik import Agent
-from mosaik.reputation import Reputation
+from coalition import Agent
+from coalition.reputation import Reputation
 
 
 def paid(m, duration):
@@ -53,7 +53,7 @@ def waits_for_the_award(m):
     rental = Rental(m, m.workload(m.busybox), '20m', '--settlement', settlement)
     shell = rental.start('echo in')
     until(lambda: m.state()['receipt_readers'] == 1, 'the requester to wait for its receipt')
-    checked('stream', 'tail', m.up.file, 'bridge', 'letters', '--oldest', '--count', '1')
+    checked('get', m.up.file, '-c', 'bridge', '--stream', 'letters', '--oldest', '--count', '1')
     assert 'it runs' not in rental.log() and m.state()['grants']['waiting'] == 1
     ask('compute', 'award', m.up.file, rental.grant, '--rail', m.buyer.file)
     assert shell.communicate()[0].split()[-1] == 'in'

@@ -22,8 +22,8 @@ from program import ROOT
 from rail_bed import Rail
 from tap import Missing, play, until
 
-import mosaik
-from mosaik.aio import Agent
+import coalition
+from coalition.aio import Agent
 
 
 def buying(b):
@@ -70,7 +70,7 @@ async def ask_in_python(b, text):
             try:
                 answer = await me.ask(text, once='first')
                 return answer, await me.verify(answer.ref)
-            except mosaik.TimedOut:
+            except coalition.TimedOut:
                 pass
 
 

@@ -19,10 +19,10 @@ import uuid
 from pathlib import Path
 from xml.etree import ElementTree
 
-import mosaik
+import coalition
 from frame import PATIENCE, PROGRAM, facts, refused, run, until, write
 from live_bed import gated_file, signers
-from mosaik.chronicle import Chronicle
+from coalition.chronicle import Chronicle
 from service_bed import Running
 from tap import Missing, play
 
@@ -205,7 +205,7 @@ def retirement(up):
 
 def gap(up):
     """behind 16 MiB of entries, a latecomer is told that it lacks the oldest, and the feed has them"""
-    with mosaik.Agent() as agent, Chronicle(agent, up.file) as log:
+    with coalition.Agent() as agent, Chronicle(agent, up.file) as log:
         for _ in range(2100):
             log.append('other:filler', b'x' * 8192)
     assert ('gap', 'chronicle') in once(up.dir)[1]

@@ -22,8 +22,8 @@ from live_bed import GATED, ask, checked, run
 from service_bed import Running, example
 from tap import PATIENCE, Missing, play, until
 
-import mosaik
-from mosaik.chronicle import Chronicle
+import coalition
+from coalition.chronicle import Chronicle
 
 AUDIT = Path(__file__).resolve().with_name('audit.go')
 GOPATH = '/usr/share/gocode'  # where Debian's Go libraries are
@@ -63,7 +63,7 @@ def appends(up):
     refused(1, 'in entry 2', *again, 'advisory', 'x', '--nonce', '7')
     refused(2, 'member-added', *again, 'memberadd', 'x')
     refused(2, '8192', *again, 'other:big', 'x' * 8193)
-    with mosaik.Agent(key=mosaik.new_key()) as agent:
+    with coalition.Agent(key=coalition.new_key()) as agent:
         assert Chronicle(agent, up.file, timeout=PATIENCE).append('member-removed', member) == 3
     first, *listed = lines('list', up.file)
     assert (first['kind'], first['authoritative'], first['witnessed']) == ('Published', False, True)
@@ -85,16 +85,16 @@ def challenges(up):
 
 def proves(up):
     """Python fills a tile, archives, and gets a proof that holds offline"""
-    with mosaik.Agent(key=mosaik.new_key()) as agent:
+    with coalition.Agent(key=coalition.new_key()) as agent:
         log = Chronicle(agent, up.file, timeout=PATIENCE)
         assert log.archive('kept') == 4
         for seq in range(5, SIZE):
             assert log.append('other:n', f'<b>{seq:100}') == seq
         proof = log.prove(100)
         assert log.check(proof) == log.entries()[99]
-        with raises(mosaik.BadSignature, 'does not put'):
+        with raises(coalition.BadSignature, 'does not put'):
             log.check(proof.replace('index 99', 'index 98'))
-        with raises(mosaik.NotFound, 'no entry'):
+        with raises(coalition.NotFound, 'no entry'):
             log.prove(SIZE)
         assert log.verify(archives=['kept'], proofs=[write('.', 'proof', proof)])['verdict'] == 'ok'
     assert facts('chronicle', 'check', up.file, 'proof')['seq'] == 100
@@ -195,14 +195,14 @@ def continues(up):
 def batches(_):
     """the command and Python append in batches, and each entry has its own proof"""
     os.mkdir('batches')
-    with Running('batches', example('batches', 'chronicle')) as up, mosaik.Agent(key=mosaik.new_key()) as agent:
+    with Running('batches', example('batches', 'chronicle')) as up, coalition.Agent(key=coalition.new_key()) as agent:
         log, author = Chronicle(agent, up.file, timeout=PATIENCE), agent.peer
         assert log.append_batch('other:n', [b'a', 'b', {'c': 1}], nonce=5) == range(2, 5)
-        with raises(mosaik.Refused, 'in entry 4'):
+        with raises(coalition.Refused, 'in entry 4'):
             log.append_batch('other:n', ['x', 'y'], nonce=7)
-        with raises(mosaik.MosaikError, 'send the first 128'):
+        with raises(coalition.MosaikError, 'send the first 128'):
             log.append_batch('other:n', [''] * 129)
-        with raises(mosaik.MosaikError, 'append this one alone'):
+        with raises(coalition.MosaikError, 'append this one alone'):
             log.append_batch('advisory', ['x'])
         command = ('chronicle', 'append', up.file, '--key', up.key, '--lines', '--nonce', '1')
         text = '\ufeff' + ''.join(f'line {i}\r\n' for i in range(130))

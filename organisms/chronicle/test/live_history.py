@@ -18,8 +18,8 @@ from live_bed import answered, ask, checked
 from service_bed import Running, example
 from tap import PATIENCE, play, until
 
-import mosaik
-from mosaik.chronicle import Chronicle
+import coalition
+from coalition.chronicle import Chronicle
 
 WRITERS = 8
 EACH = 135  # of 8 KiB: the 4 MiB that an auditor holds, and two bundles more
@@ -41,7 +41,7 @@ def served_feed(up):
 
 
 def write_some(up, n):
-    with mosaik.Agent(key=mosaik.new_key()) as agent:
+    with coalition.Agent(key=coalition.new_key()) as agent:
         log = Chronicle(agent, up.file, timeout=PATIENCE)
         return [log.append('other:n', os.urandom(8192)) for _ in range(n)]
 

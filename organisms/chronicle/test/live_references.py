@@ -128,7 +128,7 @@ def gated(bed):
     facts('deploy', other, '-c', 'harbour.book', '--key', 'owner.key', '--version', 3, '-o', 'other.record', cwd=bed.folder)
     bed.running.close()
     with bed.member.running([other], '--found', deployment=bed.folder + '/other.record'):
-        status, _, lines = run('map', 'list', bed.site, 'book', 'notes', *WAIT)
+        status, _, lines = run('get', bed.site, '-c', 'book', '--map', 'notes', *WAIT)
         assert status == 1 and '`config`' in lines[-1], lines
 
 

@@ -17,8 +17,8 @@ from live_bed import answered, ask, checked, run
 from service_bed import Running
 from tap import PATIENCE, play, until
 
-import mosaik
-from mosaik.compute import Compute, Workload
+import coalition
+from coalition.compute import Compute, Workload
 
 FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'example.workload.toml')
 JOB = Workload('job', 'ab' * 32, 1000, 1024, region='north')
@@ -74,7 +74,7 @@ def attests(up, _, buyer):
     checked('compute', 'collateral', up.file, '--docs', *glob.glob(f'{emulator}/collateral/*'))
     until(lambda: answered('compute', 'attest', *seller, '--attest', f'{emulator}/attest.toml')[0] == 0, 'the quote to count')
     guest = Workload('job', 'ab' * 32, 10, 8, mrtd=mrtd, rtmr1='11' * 48, rtmr2='22' * 48)
-    assert 'deadline' in failure((mosaik.NotFound, mosaik.Refused), lambda: buyer.submit_and_await(guest, 1, wait=1))
+    assert 'deadline' in failure((coalition.NotFound, coalition.Refused), lambda: buyer.submit_and_await(guest, 1, wait=1))
     assert request(f'{PATIENCE}s')[0] == 0
     until(lambda: "TDX (not under Intel's root)" in checked('compute', 'list', up.file, 'providers'), 'the proof')
     checked('compute', 'deregister', *seller)
@@ -87,9 +87,9 @@ def survives(up, seller, buyer):
         grant = renter.next(PATIENCE)['grant']
         up.kill([m for m in up.members if 'compute' in m] or list(up.members))
         assert [(j['id'], j['phase']) for j in seller.jobs()] == [(grant['request_id'], 'granted')]
-        assert 'deadline' in failure((mosaik.NotFound, mosaik.Refused), lambda: buyer.submit_and_await(JOB, 5, wait=2))
+        assert 'deadline' in failure((coalition.NotFound, coalition.Refused), lambda: buyer.submit_and_await(JOB, 5, wait=2))
         window = grant['request_id'], grant['valid_from'], grant['valid_from'] + 1
-        assert 'provider' in failure(mosaik.Refused, lambda: buyer.log(*window))
+        assert 'provider' in failure(coalition.Refused, lambda: buyer.log(*window))
         seller.log(*window, final=True, net_bytes=7)
         assert renter.next(PATIENCE)['grant']['request_id'] != grant['request_id']
     assert buyer.jobs(grant['request_id'])[0]['used']['net_bytes'] == 7
@@ -120,12 +120,12 @@ def withdraws(up, seller, buyer):
     with buyer.top_up(JOB, 72, wait=3600, schemes=['direct.v1']), buyer.top_up(JOB, 76, wait=3600):
         closed, = until(lambda: waiting(72), 'the request')
         long, = until(lambda: waiting(76), 'the request')
-        assert 'signer' in failure(mosaik.Refused, lambda: seller.withdraw(long))
+        assert 'signer' in failure(coalition.Refused, lambda: seller.withdraw(long))
         assert ask('compute', 'withdraw', up.file, long, '--key', up.key)['withdrawn'] == 1
         grant = buyer.submit_and_await(JOB, 73, wait=PATIENCE, schemes=['own.v1'])['grant']
         assert not buyer.withdraw(grant['request_id'])
     assert phase(closed) == phase(long) == 'expired'
-    assert 'deadline' in failure(mosaik.NotFound, lambda: buyer.submit_and_await(JOB, 5, wait=1, avoid=[grant['provider']]))
+    assert 'deadline' in failure(coalition.NotFound, lambda: buyer.submit_and_await(JOB, 5, wait=1, avoid=[grant['provider']]))
     checked('compute', 'deregister', up.file, '--provider', grant['provider'][:16], '--key', up.key)
 
 
@@ -133,18 +133,18 @@ def admits(up, seller, buyer):
     """a gated component hears the two parties of a grant, and no stranger"""
     def refusal(agent):
         with agent.bind_file(up.file, 'almanac') as almanac:
-            return failure(mosaik.Refused, lambda: almanac.execute(b'\xff', PATIENCE))
+            return failure(coalition.Refused, lambda: almanac.execute(b'\xff', PATIENCE))
 
     for party in (seller, buyer):
         until(lambda: 'command:' in refusal(party.agent), 'the machine itself to answer')
-    with mosaik.Agent() as stranger:
+    with coalition.Agent() as stranger:
         until(lambda: 'no valid grant' in refusal(stranger), 'the clause to refuse')
 
 
 def main():
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         file = write(folder, 'market.toml', checked('services', 'compute', '--example') + GATED)
-        with Running(folder, file) as up, mosaik.Agent() as seller, mosaik.Agent() as buyer:
+        with Running(folder, file) as up, coalition.Agent() as seller, coalition.Agent() as buyer:
             up.wait_for_clocks()
             failed = play([commands, attests, survives, withdraws, admits], up, bind(seller, up), bind(buyer, up))
         replayed = run('replay', up.dir, '--snapshots')

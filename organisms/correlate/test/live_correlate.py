@@ -11,7 +11,7 @@ import tempfile
 from live_bed import ROOT, Up, answered, ask, checked, nodes, run, unharmed
 from tap import PATIENCE, play, until
 
-import mosaik
+import coalition
 
 FOLDER = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 PRICES = 'exec:' + os.path.join(ROOT, 'examples', 'prices')
@@ -23,9 +23,9 @@ def example(name):
 
 def joined(up, rows):
     """Waits for a new bin with so many rows."""
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         bond = agent.bind_file(up.file, 'correlator').wait(PATIENCE)
-        bins = mosaik.Feed(bond, bond.surface('joined'), from_newest=True)
+        bins = coalition.Feed(bond, bond.surface('joined'), from_newest=True)
         return until(lambda: len((b := bins.next(PATIENCE).value)['rows']) == rows and b,
                      f'a bin of {rows} feeds')
 
@@ -44,7 +44,7 @@ def joins(up):
     """a bin has the prices that the feeds themselves certified"""
     found = joined(up, 2)
     prices = []
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         for role, row in zip(('east', 'west'), found['rows']):
             ticks = agent.bind_file(up.file, role).open('EUR/USD', PATIENCE)
             tick = [ticks.next(PATIENCE).value for _ in range(row['tick']['clock'])][-1]
@@ -58,7 +58,7 @@ def joins(up):
 def known(up):
     """bind, stream and status know it"""
     assert 'joined' in until(lambda: checked('bind', up.file), 'bind')
-    _, out, err = answered('stream', 'tail', up.file, 'correlator', 'joined', '--oldest', '-n', '1')
+    _, out, err = answered('get', up.file, '-c', 'correlator', '--stream', 'joined', '--oldest', '-n', '1')
     assert 'spread_bps' in out, (out, err)
     await_states(up, ['heard', 'heard'])
 

@@ -37,7 +37,7 @@ class Operator:
         file = write('.', f'{self.name}-node.toml', f'key = "{self.name}-node.key"\nlisten = "{self.listen}"\n'
                      f'dir = "{self.name}"\ntickets = ["{self.name}.ticket"]\n{lines}\n')
         with open(f'{self.name}.log', 'a', encoding='utf-8') as log:
-            self.process = subprocess.Popen([PROGRAM, 'node', file, '--found', *options],
+            self.process = subprocess.Popen([PROGRAM, 'host', 'start', '--unsupervised', file, '--found', *options],
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self):
@@ -143,7 +143,7 @@ def rotated(s):
 def renewed(s):
     """the node renews its ticket at the other operator's issuer"""
     end = s.issue('new', s.reader, seconds=3)
-    s.start_correlator('--renew-tickets', more='coalition = "new.toml"')
+    s.start_correlator(more='coalition = "new.toml"')
     until(lambda: time.time() > end, 'the first ticket to end')
     s.tick()
     s.caught_up()

@@ -31,7 +31,7 @@ def followed(folder):
         return node.running([file], '--found', deployment=f'{file}.record', source=f'exec:{ROOT}/examples/prices')
 
     def joins(n):
-        for line in done('stream', 'tail', joined, 'joiner', 'joined', '-n', n, '--json', *WAIT).splitlines():
+        for line in done('get', joined, '-c', 'joiner', '--stream', 'joined', '-n', n, '--json', *WAIT).splitlines():
             assert json.loads(line)['value']['rows'], line
 
     first, taken, joined = deploy('first', old, old, 9), deploy('taken', new, old, 1), f'{folder}/joiner.toml'

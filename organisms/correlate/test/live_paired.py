@@ -12,15 +12,15 @@ from live_bed import ROOT, ask, checked
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-import mosaik
+import coalition
 
-ANY_OPERATOR = mosaik.peer_of(mosaik.new_key())  # `up` puts its own in this place
+ANY_OPERATOR = coalition.peer_of(coalition.new_key())  # `up` puts its own in this place
 GENESIS_MS, SLOT_MS = 1_700_000_000_000, 2000  # of the example offer
 
 
 def row_where(agent, up, wanted):
     bond = agent.bind_file(up.file, 'correlator').wait(PATIENCE)
-    rows = mosaik.Feed(bond, bond.surface('paired'), from_newest=True)
+    rows = coalition.Feed(bond, bond.surface('paired'), from_newest=True)
     return until(lambda: wanted(row := rows.next(PATIENCE).value) and row, 'such a row')
 
 
@@ -31,7 +31,7 @@ def cited(agent, up, role, surface, field, pointer):
 
 def pairs(up):
     """both pointers of a row name commits of its bin"""
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         row = row_where(agent, up, lambda r: r['tick'] and r['outcome'])
         tick = cited(agent, up, 'east', 'EUR/USD', 'seq', row['tick'])
         outcome = cited(agent, up, 'offer', 'outcomes', 'slot', row['outcome'])
@@ -43,7 +43,7 @@ def pairs(up):
 def partial(up):
     """a lattice that is not heard gives rows without an outcome"""
     checked('dismiss', up.file, 'correlator', str(Path(up.dir, 'example.offer.deployment')), '--key', up.key)
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         row_where(agent, up, lambda r: r['tick'] and not r['outcome'])
 
 

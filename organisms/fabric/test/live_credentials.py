@@ -14,20 +14,20 @@ from live_bed import ROOT, ask, checked, run
 from service_bed import coalition_of, organism
 from tap import play
 
-import mosaik
-from mosaik.admission import issue_jwt
+import coalition
+from coalition.admission import issue_jwt
 
 sys.path.append(f'{ROOT}/organisms/broker/test')
 from broker_bed import Broker  # noqa: E402
 
-ISSUER = mosaik.new_key()
+ISSUER = coalition.new_key()
 
 
 def token(b, up):
     """a JWT gives one card"""
     claims = {'iss': 'idp', 'aud': ask('organism', up.organism('fabric'))['stable_id'], 'sub': b.buyer,
               'exp': int(time.time()) + 3600}
-    with mosaik.Agent() as agent:
+    with coalition.Agent() as agent:
         jwt = issue_jwt(agent, ISSUER, claims) + '\n'
     claim = 'fabric', 'claim', up.file, '--key', b.folder / 'buyer.key', '--jwt', write(b.folder, 'jwt', jwt)
     assert ask(*claim)['score_bps'] == 1000
@@ -51,7 +51,7 @@ def main():
         broker, home = b.made / 'broker.toml', Path(folder, 'fabric')
         clock = re.search(r'genesis_ms = \d+, slot_ms = \d+', (b.made / 'unseal.toml').read_text())[0]
         home.mkdir()
-        content = (f'issuers = [{{ issuer = "idp", algorithm = "EdDSA", key = "{mosaik.peer_of(ISSUER)}", score_bps = 1000 }}]\n'
+        content = (f'issuers = [{{ issuer = "idp", algorithm = "EdDSA", key = "{coalition.peer_of(ISSUER)}", score_bps = 1000 }}]\n'
                    f'brokers = [{{ stable_id = "{ask("organism", broker)["stable_id"]}", {clock}, score_bps = 2000, '
                    f'operator = "{ask("key", "show", b.operator)["peer"]}" }}]')
         with coalition_of(home, [organism(home, 'fabric', 'fabric', content)]) as up:

@@ -12,12 +12,12 @@ from live_bed import ask, checked, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-import mosaik
-from mosaik.fabric import Fabric
-from mosaik.voice import Voice
-from mosaik.vote import Vote
+import coalition
+from coalition.fabric import Fabric
+from coalition.voice import Voice
+from coalition.vote import Vote
 
-ANY_OPERATOR = mosaik.peer_of(mosaik.new_key())  # `up` puts its own in this place
+ANY_OPERATOR = coalition.peer_of(coalition.new_key())  # `up` puts its own in this place
 
 
 def commands(up, folder):
@@ -48,7 +48,7 @@ def python(up, folder):
     def counted(outcome):
         return all(driver['data'][outcome] for driver in up.drivers('vote'))
 
-    with mosaik.Agent(key=mosaik.new_key(), dir=folder / 'voice', listen='127.0.0.1:0', components=True) as agent:
+    with coalition.Agent(key=coalition.new_key(), dir=folder / 'voice', listen='127.0.0.1:0', components=True) as agent:
         me, vote = Voice(agent, 'seer', 'opinions'), Vote(agent.bind_file(up.file, 'vote'), PATIENCE)
         roll = Fabric(agent.bind_file(up.file, 'roll'), PATIENCE)
         me.enrol(vote.bond, timeout=PATIENCE)

@@ -32,7 +32,7 @@ def logs(folder):
                             logs={'chain_id': chain.chain_id, 'addresses': [contract], 'events': [EVENT]})
         with Running(folder, file) as up:
             def told(n):
-                out = run('stream', 'tail', up.organism('events'), 'logs', '--oldest', '-n', n, '--json', '-t', PATIENCE)[1]
+                out = run('get', up.organism('events'), '--stream', 'logs', '--oldest', '-n', n, '--json', '-t', PATIENCE)[1]
                 return [json.loads(line)['value'] for line in out.splitlines()]
 
             def last(n, of):
@@ -67,7 +67,7 @@ def pending(folder):
         with Running(folder, file) as up:
             until(lambda: any('source 0 is fresh' in log for _, log in up.logs()), 'its filter')
             sent = chain.rpc('eth_sendTransaction', {'from': chain.senders[0], 'to': chain.senders[1]})
-            out = run('stream', 'tail', up.organism('mempool'), 'pending', '--oldest', '-n', 1, '--json', '-t', PATIENCE)[1]
+            out = run('get', up.organism('mempool'), '--stream', 'pending', '--oldest', '-n', 1, '--json', '-t', PATIENCE)[1]
             item = json.loads(out)['value']
             assert '0x' + item['hash'] == sent and '0x' + item['raw'] == chain.rpc('eth_getRawTransactionByHash', sent)
             assert chain.rpc('eth_blockNumber') == '0x0'

@@ -93,7 +93,7 @@ def certified(folder):
         write(folder, 'page.settings.toml', 'archive = "bodies"')
         with Running(folder, best, *(word for file in (*feeds, page) for word in ('--with', file))) as up:
             def tail(name, *words):
-                out = run('stream', 'tail', up.organism(name), *words, '--json', '-t', PATIENCE)[1]
+                out = run('get', up.organism(name), '--stream', *words, '--json', '-t', PATIENCE)[1]
                 return json.loads(out.splitlines()[-1])['value']
 
             top = until(lambda: (t := tail('best', PAIR, '-n', 1))['feeds'] == 2 and t, 'both books')

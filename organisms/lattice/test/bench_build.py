@@ -23,7 +23,7 @@ CLOSE_S = SLOT_S / 4
 def build_ms(t, genesis, txs):
     until(lambda: 0.3 < (time.time() - genesis) % SLOT_S < 1, 'a slot to begin, in which all wallets can join')
     slot = int(time.time() - genesis) // SLOT_S + 2
-    tail = [PROGRAM, 'stream', 'tail', t.file, 'atelier', 'candidates', '-n', '2', '-t', '120']
+    tail = [PROGRAM, 'get', t.file, '-c', 'atelier', '--stream', 'candidates', '-n', '2', '-t', '120']
     with subprocess.Popen(tail, stdout=subprocess.PIPE) as reader, ThreadPoolExecutor(ORDERS + 1) as pool:
         jobs = [pool.submit(t.ask, 'bid', t.file, '--pay', 10**17, '--account', t.searcher, '--slot', slot, '--timeout', 120),
                 *(pool.submit(t.ask, 'send', t.file, tx, '--timeout', 120) for tx in txs)]

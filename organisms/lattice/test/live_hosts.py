@@ -52,7 +52,7 @@ def hosts():
             facts('deploy', f'{o}.toml', '-c', name, '--key', secrets / 'operator-1.key', '-o', f'{name}.deployment', cwd=t.dir)
         for key in sorted(secrets.glob('[mac]*.key')):
             log = nodes.enter_context(open(Path(folder, key.stem + '.log'), 'w'))
-            nodes.enter_context(background('node', configure(t, folder, key.stem, secrets), stderr=log))
+            nodes.enter_context(background('host', 'start', '--unsupervised', configure(t, folder, key.stem, secrets), stderr=log))
         t.start_proposer()
         ids = facts('lattice', 'check', t.file)
         referring = write(folder, 'referring.toml', toml_lines(

@@ -91,7 +91,7 @@ def attested():
 
             slot = retried(order)
             t.commit('tally', 'attestations', slot)
-            assert answered('stream', 'tail', t.file, 'unseal', 'pool', '-n', '1', *attest)[0] == 1
+            assert answered('get', t.file, '-c', 'unseal', '--stream', 'pool', '-n', '1', *attest)[0] == 1
             states = [o['state'] for o in t.ask('slot', t.file, slot, *attest)['organisms']]
             assert states == ['done', 'closed', 'empty', 'done', 'done', 'done'], states
 

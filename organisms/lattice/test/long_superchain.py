@@ -12,10 +12,10 @@ import tempfile
 import time
 from pathlib import Path
 
-import mosaik
+import coalition
 from evm_bed import ETHER
 from live_bed import ROOT, ask, checked
-from mosaik.intents import Intents, order_of
+from coalition.intents import Intents, order_of
 from service_bed import Running, example, put_on_raft
 from tap import PATIENCE, play, until
 from trial import Trial, fresh_address, retried, slot_seconds
@@ -55,8 +55,8 @@ def check_ledger(bond, lattice, refund):
     key = {'member': member_of(lattice), 'account': refund[2:]}
 
     def booked():
-        with contextlib.suppress(mosaik.NotFound):
-            return mosaik.lookup(bond, 'balances', key)
+        with contextlib.suppress(coalition.NotFound):
+            return coalition.lookup(bond, 'balances', key)
     assert int(until(booked, 'the refund')['amount']) == ETHER * 9 // 100
 
 
@@ -69,7 +69,7 @@ def check_intents(bond, ethereum, base):
         try:
             for waiting in router.open():
                 router.quote(waiting['id'], target, 995)
-        except mosaik.Refused:
+        except coalition.Refused:
             return False
         routed = published.wait(PATIENCE)
         return routed['solver'] and routed
@@ -92,7 +92,7 @@ def spanned():
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
             Trial(folder, *SLOT, name='ethereum.mainnet', chain_id=1) as ethereum, \
             Trial(folder, *SLOT, name='base.mainnet', chain_id=8453) as base, \
-            superchain(folder) as up, mosaik.Agent() as agent:
+            superchain(folder) as up, coalition.Agent() as agent:
         assert ask('freeze', up.file)['coalition_id'] == ask('freeze', f'{ROOT}/examples/superchain.toml')['coalition_id']
         refunds = {lattice: build_block(up, lattice) for lattice in (ethereum, base)}
         for lattice, refund in refunds.items():

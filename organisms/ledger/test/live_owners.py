@@ -43,7 +43,7 @@ def work(_hosts, trial):
     """the ledger books a refund, and the router gives an intent a slot"""
     refund = fresh_address()
     retried(lambda: trial.build(refund))
-    until(lambda: refund[2:] in must('map', 'list', FILE, 'books', 'balances', '--json', *WAIT), 'the balance', PATIENCE)
+    until(lambda: refund[2:] in must('get', FILE, '-c', 'books', '--map', 'balances', '--json', *WAIT), 'the balance', PATIENCE)
     intent = ask('intents', 'publish', FILE, 'router', '--account', 'user.account', '--leg', f'{trial.name}={trial.sign(0)}', *OPERATOR, *WAIT)['intent']
     assert ask('intents', 'where', FILE, 'router', '--intent', intent, *WAIT)['slot'] > 0
 

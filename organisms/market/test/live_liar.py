@@ -56,7 +56,7 @@ def caught(up):
         '--key', up.seller, *WAIT)
     ran, rounds, cards = until(lambda: (found := audit(up))[2]['index'] and found, 'the card')
     assert ran.returncode == 1 and rounds['verdict'] == cards['verdict'] == 'false', ran
-    events = checked('stream', 'tail', up.file, 'rounds', '--oldest', '-n', str(rounds['index']), '--json', *WAIT)
+    events = checked('get', up.file, '--stream', 'rounds', '--oldest', '-n', str(rounds['index']), '--json', *WAIT)
     assert record['cleared']['draw'] in events.splitlines()[-1], (rounds, events)
     assert len(set(rounds['signers']) & {n['peer'] for n in nodes(up)}) >= 2 and rounds['signers'][0][:16] in ran.stderr
 

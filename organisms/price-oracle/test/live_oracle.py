@@ -12,10 +12,10 @@ import os
 import socket
 from decimal import Decimal
 
-import mosaik
+import coalition
 from exchange_replay import CLOSE, PING, TEXT, Exchange
 from frame import PATIENCE, facts, free_port, main, refused, run, until
-from mosaik.oracle import Tick
+from coalition.oracle import Tick
 from oracle_bed import PAIR, Following, constant, hermes_client, oracle_file, pair, tick_where
 from service_bed import Running
 
@@ -66,7 +66,7 @@ def committee(folder):
             file = up.organism('prices')
             first = tick_where(file, [0, 1, 2, 3])
             assert (first['price'], first['confidence'], first['stale']) == ('2000.00', '0.50', False)
-            with mosaik.Agent() as agent:
+            with coalition.Agent() as agent:
                 ticks = (Tick.of(item.value) for item in agent.bind_file(up.file, 'prices').open(PAIR).items(PATIENCE))
                 assert next(t for t in ticks if t.seq == first['seq']).confidence == Decimal('0.5')
             x.prices['coinbase'] *= 10

@@ -53,7 +53,7 @@ class Member(Node):
         until(lambda: re.search(r'oracle_source_state\S+ 0', self.metrics()), 'the old reader to stop')
 
     def await_price(self, price, *options):
-        until(lambda: f'{price}.00' in run('stream', 'tail', self.organism, PAIR, '-n', 1, *options)[1],
+        until(lambda: f'{price}.00' in run('get', self.organism, '--stream', PAIR, '-n', 1, *options)[1],
               f'{self.organism} to say {price}')
 
 
@@ -114,7 +114,7 @@ def measurements(folder):
             first.retire_for(second)
             with third.deployed(version=3):
                 third.await_price(300, *attest)
-                until(lambda: 'mr_td' in str(run('stream', 'tail', second.organism, PAIR, '-n', 1, '--timeout', 2, *attest)[2]),
+                until(lambda: 'mr_td' in str(run('get', second.organism, '--stream', PAIR, '-n', 1, '--timeout', 2, *attest)[2]),
                       'a consumer of the second image to refuse the third')
                 server.process.wait(PATIENCE)
 

@@ -84,7 +84,7 @@ def store(folder: str) -> None:
                            ('no key is given', text.replace('store_key', '# store_key')),
                            ('absent.key', text.replace('store.key', 'absent.key'))):
             wrong = write(node.folder, 'wrong.toml', wrong)
-            for command in ('node', wrong, '--set-aside'), ('backup', wrong, '-o', f'{folder}/no'):
+            for command in ('host', 'start', '--unsupervised', wrong, '--set-aside'), ('backup', wrong, '-o', f'{folder}/no'):
                 status, _, said = run(*command)
                 assert status == 2 and why in said[-1], (command, status, said)
         with node.running([file]):
@@ -169,7 +169,7 @@ def sealed(folder: str) -> None:
         assert run('restore', f'{node.folder}/backup', node.folder, '--check')[0] == 0
         assert holders(node.folder, [Path(ours['key']).read_bytes().splitlines()[2], b'an API token']) == []
 
-        status, _, said = run('node', write(node.folder, 'other.toml', Path(node.file).read_text().replace(image, other)))
+        status, _, said = run('host', 'start', '--unsupervised', write(node.folder, 'other.toml', Path(node.file).read_text().replace(image, other)))
         assert status == 2 and 'another store key' in said[-1], said
         node.keys.update(attest=dict(source='emulator', emulator=other), dir='fresh')
         with node.running([file], '--found', settings=settings):

@@ -4,9 +4,9 @@ import os
 import signal
 from pathlib import Path
 
-import mosaik
+import coalition
 from frame import PATIENCE, Missing, facts, main, refused, run, until, write
-from mosaik.randomness import Randomness
+from coalition.randomness import Randomness
 from service_bed import Running
 
 WAIT = ('--timeout', int(PATIENCE))
@@ -20,7 +20,7 @@ def rounds(folder):
     head = run('services', 'randomness', '--example')[1].split('[[randomness')[0].replace('= 1000', '= 300')
     file = write(folder, 'c.toml', head + ''.join(run('randomness', 'source', '--key', key, *o)[1] for o in ((), image)))
     write(folder, 'randomness.settings.toml', 'supply = [{ source = 0, key = "provider.key" }, { source = 1 }]')
-    with Running(folder, file, '--tdx-emulator', emulator) as up, mosaik.Agent() as agent:
+    with Running(folder, file, '--tdx-emulator', emulator) as up, coalition.Agent() as agent:
         beacon = Randomness(agent.bind_file(up.file, 'randomness'))
         feed, members = beacon.bond.open('beacon', PATIENCE), sorted(up.members)
         ticks = [feed.next(PATIENCE).value]

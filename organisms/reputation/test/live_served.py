@@ -14,9 +14,9 @@ from prometheus_bed import PANELS, prometheus
 from service_bed import Running, example, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, NotFound, Refused, TimedOut
-from mosaik.compute import Compute, Workload
-from mosaik.reputation import Reputation
+from coalition import Agent, NotFound, Refused, TimedOut
+from coalition.compute import Compute, Workload
+from coalition.reputation import Reputation
 
 
 def scored(up, seller, buyer):

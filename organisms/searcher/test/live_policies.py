@@ -14,7 +14,7 @@ from pathlib import Path
 from live_bed import PROGRAM, ROOT, checked, run
 from tap import PATIENCE, Missing, play
 
-PYTHON = f"exec:{sys.executable} -c 'from mosaik import searcher; searcher.serve(searcher.TwoPools())'"
+PYTHON = f"exec:{sys.executable} -c 'from coalition import searcher; searcher.serve(searcher.TwoPools())'"
 BARE = {'slot': 5, 'number': 9, 'time': 60, 'base_fee': '1000000000', 'reserve': '0', 'left_ms': 1800, 'orders': [], 'pools': [
     ['0x' + '01' * 20, '0x' + '0a' * 20, '1000000000000000000000', '4000000000000', 30],
     ['0x' + '02' * 20, '0x' + '0a' * 20, '1010000000000000000000', '3960513678625', 30]]}

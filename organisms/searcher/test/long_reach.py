@@ -50,7 +50,7 @@ def shuffled(m):
     assert report['outcome'] is None and 0 < int(report['gain']) < m.held(bot.contract) - before
     assert [order['tx'] for order in m.trial.commit('atelier', 'candidates', slot + 1)['orders']] == [sent]
     pages = [m.trial.page(name, at) for name in ('zipnet', 'unseal', 'offer', 'atelier', 'relay', 'tally') for at in (slot, slot + 1)]
-    clients = ask('map', 'list', m.lattice, 'zipnet', 'clients')['entries']
+    clients = ask('get', m.lattice, '-c', 'zipnet', '--map', 'clients')['entries']
     assert clients and key_of(bot) not in json.dumps([pages, clients])
     assert ask('replay', str(bot.dir), '--snapshots')['ok']
 
@@ -103,7 +103,7 @@ def floor(m):
             return [card['endpoint_hints'] for card in ask('atlas', 'list', up.file)['cards'] if card['content_hash'] == own['content_hash']]
 
         def score():
-            return [e['value']['score_bps'] for e in ask('map', 'list', up.file, 'reputation', 'scores')['entries'] if e['key'] == key_of(bot)]
+            return [e['value']['score_bps'] for e in ask('get', up.file, '-c', 'reputation', '--map', 'scores')['entries'] if e['key'] == key_of(bot)]
 
         bot.set(life_file=up.file, floor_bps=1, beat_s=2, operator_key='operator.key').start()
         until(lambda: hints() == [[]], 'its card', 15)

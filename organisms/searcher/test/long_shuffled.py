@@ -44,7 +44,7 @@ def loses_then_lands(m):
 
     key = re.search(r'committee = \["(\w+)@', (bot.dir / 'searcher.toml').read_text())[1]
     pages = [m.trial.page(name, at) for name in ('zipnet', 'unseal', 'offer', 'atelier', 'relay', 'tally') for at in (lost, slot)]
-    clients = ask('map', 'list', m.lattice, 'zipnet', 'clients')['entries']
+    clients = ask('get', m.lattice, '-c', 'zipnet', '--map', 'clients')['entries']
     assert clients and key not in json.dumps([pages, clients])
     assert ask('replay', str(bot.dir), '--snapshots')['ok']
 

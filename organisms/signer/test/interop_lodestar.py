@@ -98,7 +98,7 @@ def start_signer(stack, folder, root, chain):
     facts('signer', 'import', file, store)
     for n in nodes:
         write(n.folder, 'node.toml', toml_lines(**n.keys, components=[{'file': file}]))
-        stack.enter_context(background('node', n.file, '--found', stderr=stack.enter_context(n.log.open('w'))))
+        stack.enter_context(background('host', 'start', '--unsupervised', n.file, '--found', stderr=stack.enter_context(n.log.open('w'))))
     facts('signer', 'import', file, store, *as_operator)
     facts('signer', 'chain', file, '--file', chain, *as_operator)
     unused = [{'pubkey': '0x' + line['key'], 'signed_blocks': [], 'signed_attestations': []} for line in listed('keys', file)]

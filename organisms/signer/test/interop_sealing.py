@@ -15,7 +15,7 @@ open="coalition seal open --signer /run/input/images.toml --signer-key {public} 
 echo "opened $($open /run/input/token.sealed)"
 $open /run/input/foreign.sealed
 echo "foreign $?"
-exec coalition node /etc/node.toml --found
+exec coalition host start --unsupervised /etc/node.toml --found
 '''
 
 

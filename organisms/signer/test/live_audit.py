@@ -78,7 +78,7 @@ def succession(folder):
             assert providers[b.peer]['retired'] and providers[b.peer]['successor'] == providers[dear.peer]['id']
             assert elected() == [dear.peer, a.peer]
         dear.keys['dir'] = 'member'
-        rest.enter_context(dear.running([file], '--join'))
+        rest.enter_context(dear.running([file]))
         facts('committee', file, '-c', 'vault', '--add', dear.peer, '--remove', b.peer, *key, *WAIT)
         until(lambda: run('signer', 'request', file, '--text', 'x', *WAIT)[0] == 0, 'shares for the new roster')
         assert sign(file, b'y')['key'] == public

@@ -5,7 +5,7 @@ import time
 import tomllib
 from pathlib import Path
 
-import mosaik
+import coalition
 from frame import PATIENCE, Reader, facts, main, refused, run, until, write
 from node_bed import Node, fetch, subfolder, toml_lines
 from service_bed import Running
@@ -45,7 +45,7 @@ def operator_key(folder):
             with founded(nodes[2:], file):
                 facts('signer', 'create', file, *WAIT)
             ordered('deploy', file, '-c', 'vault', '-o', folder + '/deployment', prefix='')
-            later.enter_context(newcomer.running([file], '--join'))
+            later.enter_context(newcomer.running([file]))
             ordered('committee', file, '-c', 'vault', '--add', newcomer.peer, '--remove', nodes[2].peer, *WAIT)
             until(lambda: sign(file, b'x')['epoch'] == 2, 'shares for the new roster')
             until(lambda: epochs_held(newcomer) == [2], 'the newcomer to store its share')
@@ -70,7 +70,7 @@ def leavers(folder):
             change('--remove', c.peer)
         assert epochs_held(c) == [1]
         for node in d, e:
-            newcomers.enter_context(node.running([file], '--join'))
+            newcomers.enter_context(node.running([file]))
         change('--add', d.peer)
         with c.running([file]):
             until(lambda: epochs_held(c) == [], 'the restarted member to deal and erase')
@@ -126,7 +126,7 @@ def no_marker(folder):
     with created(folder, signer_file(folder, 'old', ED25519, 1, 1)) as old:
         with Running(subfolder(folder, 'new'), signer_file(folder, 'new', ED25519, 1, 1, key=old.public)) as new:
             refused(1, 'its `operator`', 'signer', 'carry', old.dir, new.dir, '--key', new.key, *WAIT)
-            with mosaik.Agent(key=bytes.fromhex(Path(new.key).read_text().strip()[-64:])) as agent:
+            with coalition.Agent(key=bytes.fromhex(Path(new.key).read_text().strip()[-64:])) as agent:
                 deployment = facts('signer', 'reshare', old.dir, '--key', old.key, *WAIT)['deployment']
                 agent.bind_file(new.dir).execute(adoption(agent, old.dir, deployment), PATIENCE)
             until(lambda: new.drivers('new')[0]['ceremony'], 'the ceremony')

@@ -83,7 +83,7 @@ def commands(folder):
 
         # The image's file still names the first roster, of which one member is left to answer.
         new = Node(folder + '/signer', 'new', attest=signer.nodes[0].keys['attest'])
-        with new.running([signer.file], '--join'):
+        with new.running([signer.file]):
             facts('committee', signer.file, '-c', 'images', '--add', new.contact, '--remove', signer.nodes[0].peer, *host, *WAIT)
             until(lambda: all('signer_epoch{component="images"} 3' in n.metrics() for n in (new, signer.nodes[2])), 'new shares')
             signer.stacks[0].close()
@@ -117,7 +117,7 @@ def node_file(folder):
 
         def fails(why, **changed):
             keys = {k: v for k, v in {**node.keys, 'dir': secrets.token_hex(4), **changed}.items() if v is not None}
-            status, _, err = run('node', write(node.folder, 'wrong.toml', toml_lines(**keys, components=[dict(file=file, settings=settings)])))
+            status, _, err = run('host', 'start', '--unsupervised', write(node.folder, 'wrong.toml', toml_lines(**keys, components=[dict(file=file, settings=settings)])))
             assert status != 0 and why in ' '.join(err), (status, err)
 
         for moved in dict(attest=dict(source='emulator', emulator=other)), dict(sealing={**node.keys['sealing'], 'host_key': signer.operator}):

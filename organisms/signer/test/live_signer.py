@@ -8,10 +8,10 @@ import subprocess
 import tomllib
 from pathlib import Path
 
-import mosaik
+import coalition
 from demo_bed import watch
 from frame import PATIENCE, Missing, facts, main, refused, run, write
-from mosaik.signer import Signer, sign_any
+from coalition.signer import Signer, sign_any
 from node_bed import subfolder, toml_lines
 from service_bed import Running
 from signer_bed import HERE, WAIT, created, listed, sign, signer_file, stock
@@ -69,7 +69,7 @@ def assert_ssh_accepts(folder, signer):
 
 def ed25519(folder):
     """Python gets Ed25519 signatures, also after -9 of all, that openssl and ssh-keygen accept"""
-    with created(folder, HERE.parent / 'example.toml') as up, mosaik.Agent() as agent:
+    with created(folder, HERE.parent / 'example.toml') as up, coalition.Agent() as agent:
         up.kill(list(up.members))
         signer = Signer(agent, up.dir)
         signed = signer.sign(b'hello', timeout=PATIENCE)
@@ -95,7 +95,7 @@ def secp256k1(folder):
     """a fleet signs: ethers recovers a transaction's sender, and noble accepts BIP-340"""
     ecdsa = signer_file(folder, 'ecdsa', 'frost-ecdsa-secp256k1', 3, 3, type_tag='keccak-bytes.v1')
     schnorr = signer_file(folder, 'schnorr', 'frost-schnorr-secp256k1', 2, 2, type_tag='bip340-bytes.v1')
-    with created(subfolder(folder, 'a'), ecdsa) as a, created(subfolder(folder, 'b'), schnorr) as b, mosaik.Agent() as agent:
+    with created(subfolder(folder, 'a'), ecdsa) as a, created(subfolder(folder, 'b'), schnorr) as b, coalition.Agent() as agent:
         both = sign_any([Signer(agent, a.dir), Signer(agent, b.dir)], TRANSACTION, need=2, timeout=PATIENCE)
         assert [s['key'] for s in listed('request', a.dir, b.dir, '--text', 'x', '--need', 2)] == [a.public, b.public]
         facts('retire', a.signer, 'ecdsa', '--reason', 'retired', '--key', a.key, *WAIT)

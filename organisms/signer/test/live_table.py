@@ -167,7 +167,7 @@ def replaced(folder):
         with b.running([file], '--found'):
             facts('signer', 'create', file, '--keys', 4, *operator)
             facts('committee', file, '-c', 'v', '--remove', b.peer, *operator)
-        later.enter_context(c.running([file], '--join'))
+        later.enter_context(c.running([file]))
         facts('committee', file, '-c', 'v', '--add', c.peer, *operator)
         with b.running([file]):
             until(lambda: 'erased' in b.log.read_text(), 'the removed member to deal and erase')

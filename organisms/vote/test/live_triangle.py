@@ -15,10 +15,10 @@ from live_bed import checked, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-import mosaik
-from mosaik.voice import Voice
-from mosaik.vote import Vote
-from mosaik.watchdog import Watchdog
+import coalition
+from coalition.voice import Voice
+from coalition.vote import Vote
+from coalition.watchdog import Watchdog
 
 SUBJECT = 'ab' * 32
 
@@ -56,7 +56,7 @@ def held(up, agent, voices):
     available = agent.bind_file(up.file, 'shards').open('available', PATIENCE)
     entry = until(lambda: agent.run(0.01) or available.get(SUBJECT), 'the blob')
     assert (entry['until_ms'], entry['of']) == (end, pointers), entry
-    printed = until(lambda: run('map', 'get', up.file, 'shards', 'available', SUBJECT, '--json')[1], 'any member to have it')
+    printed = until(lambda: run('get', up.file, '-c', 'shards', '--map', 'available', SUBJECT, '--json')[1], 'any member to have it')
     assert json.loads(printed)['value']['bytes'] == 9
 
 
@@ -67,14 +67,14 @@ def main():
         up = stack.enter_context(coalition_of(folder, files))
         voices, records = [], []
         for name in 'abc':
-            agent = stack.enter_context(mosaik.Agent(key=mosaik.new_key(), dir=os.path.join(folder, name),
+            agent = stack.enter_context(coalition.Agent(key=coalition.new_key(), dir=os.path.join(folder, name),
                                                      listen='127.0.0.1:0', components=True))
             agent.bind_file(up.file, 'vote')  # observers find the agent through this bond
             voices.append(Voice(agent, name, 'acts'))
             records.append(write(folder, name + '.deployment', voices[-1].record))
         for role in contents:
             checked('enrol', up.file, role, *records, '--key', up.key)
-        return play([majority, who_stopped, held], up, stack.enter_context(mosaik.Agent()), voices)
+        return play([majority, who_stopped, held], up, stack.enter_context(coalition.Agent()), voices)
 
 
 sys.exit(main())

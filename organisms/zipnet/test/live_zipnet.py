@@ -17,10 +17,10 @@ import sys
 from pathlib import Path
 from unittest.mock import patch
 
-import mosaik
+import coalition
 from apart import leave, loopback_up
 from frame import facts, main, refused, run, until
-from mosaik.zipnet import Client
+from coalition.zipnet import Client
 from service_bed import Running, shifted_clock, stored_bytes
 from tap import Missing
 
@@ -116,7 +116,7 @@ def messages(folder):
     hold_ceremony(mix)
     edit(file, r'^content_hash.*\n', '')
     with Running(folder, file, '--with', mix / 'zipnet.toml', '--with', mix / 'unseal.toml') as up, \
-            mosaik.Agent() as agent, Client(file) as client:
+            coalition.Agent() as agent, Client(file) as client:
         refused(2, 'needs a payload', 'lattice', 'send', file, '00' * 200)
         slot = facts('lattice', 'send', file, '0x' + ORDER.hex(), '--refund', REFUND, '--timeout', 110)['slot']
         assert [o['tx'] for o in item(agent, file, 'unseal', 'pool', slot)['orders']] == [ORDER]

@@ -46,10 +46,8 @@ const struct catalog_entry *catalog_next(const struct catalog_entry *family,
 
 const char *catalog_rank_name(enum catalog_rank rank)
 {
-    static const char *const names[] = {[CATALOG_CORE] = "core",
-                                        [CATALOG_ADVANCED] = "advanced",
-                                        [CATALOG_SERVICE] = "service",
-                                        [CATALOG_EARLIER] = "earlier"};
+    static const char *const names[] = {
+        [CATALOG_CORE] = "core", [CATALOG_ADVANCED] = "advanced", [CATALOG_SERVICE] = "service"};
 
     return names[rank];
 }
@@ -119,7 +117,7 @@ static bool catalog_read_line(struct catalog_entry *e, struct mk_str line, bool 
 
 static enum catalog_rank catalog_rank_named(struct mk_str name)
 {
-    enum catalog_rank rank = CATALOG_EARLIER;
+    enum catalog_rank rank = CATALOG_SERVICE;
 
     while (rank != CATALOG_UNRANKED && !mk_str_is(name, catalog_rank_name(rank)))
         rank--;
@@ -127,23 +125,18 @@ static enum catalog_rank catalog_rank_named(struct mk_str name)
     return rank;
 }
 
-/** Reads "RANK [--OPTION...]" or "earlier [--OPTION...]: SUCCESSOR". */
-static void catalog_read_rank(struct catalog_entry *e, struct mk_str line)
+/** Reads "RANK [--OPTION...]". */
+static void catalog_read_rank(struct catalog_entry *e, struct mk_str options)
 {
-    struct mk_str options = mk_str_cut(&line, ':');
     const enum catalog_rank rank = catalog_rank_named(mk_str_cut(&options, ' '));
-    const char *successor = line.n > 0 ? mk_arena_str(&catalog_arena, mk_str_trim(line)).p : NULL;
 
-    MK_ASSERT((rank == CATALOG_EARLIER) == (successor != NULL));
-    if (options.n == 0) {
+    if (options.n == 0)
         e->rank = rank;
-        e->successor = successor;
-    }
     while (mk_str_skip(&options, "--")) {
         struct catalog_option *o = mk_arena_take(&catalog_arena, sizeof *o);
 
         *o = (struct catalog_option){mk_arena_str(&catalog_arena, mk_str_cut(&options, ' ')).p,
-                                     rank, successor, e->ranked_options};
+                                     rank, e->ranked_options};
         e->ranked_options = o;
     }
 }
@@ -216,10 +209,8 @@ static void catalog_prune(struct catalog_entry *family)
 
         if (e->builtin == NULL && e->service == NULL)
             e->builtin = family->builtin;
-        if (e->rank == CATALOG_UNRANKED) {
+        if (e->rank == CATALOG_UNRANKED)
             e->rank = family->parent != NULL ? family->rank : e->group->rank;
-            e->successor = family->successor;
-        }
         catalog_prune(e);
         if (e->builtin == NULL && e->service == NULL && e->children == NULL)
             *link = e->sibling;

@@ -17,7 +17,6 @@ enum catalog_rank {
     CATALOG_CORE,
     CATALOG_ADVANCED,
     CATALOG_SERVICE,
-    CATALOG_EARLIER,
 };
 
 struct catalog_group {
@@ -30,7 +29,6 @@ struct catalog_group {
 struct catalog_option {
     const char *name; /* without dashes */
     enum catalog_rank rank;
-    const char *successor; /* NULL unless it is an earlier one */
     struct catalog_option *next;
 };
 
@@ -47,7 +45,6 @@ struct catalog_entry {
     struct catalog_entry *parent, *children, *sibling;
     const char *featured;   /* of the root: the commands that it describes, separated by spaces */
     enum catalog_rank rank; /* its own, or else its family's or its group's */
-    const char *successor;  /* of an earlier form, such as "get --watch"; otherwise NULL */
     struct catalog_option *ranked_options;
 };
 
@@ -67,7 +64,7 @@ const char *catalog_rank_name(enum catalog_rank rank);
 /** The rank of e's option with that long name, which most lack. e and name may be NULL. */
 struct catalog_option catalog_option_of(const struct catalog_entry *e, const char *name);
 /** Whether e has that rank, and the family in which the user is looking has another. Whoever has
- * typed the name of a service or of an earlier family wants its verbs. */
+ * typed the name of a service wants its verbs. */
 bool catalog_is_apart(const struct catalog_entry *family, const struct catalog_entry *e,
                       enum catalog_rank rank);
 

@@ -31,8 +31,7 @@ static int help_complete(int argc, char **argv)
     if (argc > 0 && argv[argc - 1][0] == '-')
         commands_describe(PURPOSE_OPTION_NAMES, e);
     for (const struct catalog_entry *c = e->children; expects_verb && c != NULL; c = c->sibling) {
-        if (!catalog_is_apart(e, c, CATALOG_EARLIER) &&
-            (has_letter || !catalog_is_apart(e, c, CATALOG_SERVICE)))
+        if (has_letter || !catalog_is_apart(e, c, CATALOG_SERVICE))
             puts(catalog_name_in(e, c));
     }
     return STATUS_DONE;

@@ -6,9 +6,11 @@
 #include "help.h"
 #include "image/commands.h"
 #include "node/host.h"
+#include "replaced.h"
 #include "service_commands.h"
 #include "suggest.h"
 
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #include <stdlib.h>
@@ -74,9 +76,7 @@ const struct command builtin_commands[] = {
     {"image measure", image_measure},
     {"image verify", image_verify},
     {"key", cmd_key},
-    {"map", cmd_map},
     {"new", cmd_new},
-    {"node", cmd_node},
     {"organism", cmd_organism},
     {"page", cmd_page},
     {"put", cmd_put},
@@ -161,14 +161,19 @@ static bool commands_has_service_parser(const struct catalog_entry *family)
     return true;
 }
 
-static int commands_unknown(char **rest)
+void commands_note_json(char *const *rest)
 {
-    const char *family = help_full_name(&commands_arena, current), *typed = rest[0];
-
     for (; *rest != NULL; rest++) {
         if (strcmp(*rest, ARGUMENT_JSON_ERRORS_TEXT) == 0)
             complain_as_json();
     }
+}
+
+static int commands_unknown(char **rest)
+{
+    const char *family = help_full_name(&commands_arena, current), *typed = rest[0];
+
+    commands_note_json(rest);
     if (typed == NULL)
         return complain(STATUS_USAGE, "%s: a command is missing; `%s --help` lists them", family,
                         family);
@@ -218,6 +223,7 @@ int commands_run(enum purpose purpose, int argc, char **argv)
     const int n = commands_find(&help, argc, argv);
 
     current_purpose = purpose;
+    MK_TRY(replaced_refuse(current, argv + n));
     if (describes || help) {
         if (n < argc && argv[n][0] != '-' && commands_is_only_family(current))
             return commands_unknown(argv + n);

@@ -24,6 +24,8 @@ extern const struct command builtin_commands[];
 int commands_run(enum purpose purpose, int argc, char **argv);
 /** Lets another command do the work of the current one. Words that are NULL are left out. */
 int commands_forward(const char *const *words, size_t n);
+/** For a line that no parser will see: makes errors JSON if these words ask for that. */
+void commands_note_json(char *const *rest);
 /** Prints the entry as the purpose says, and exits. */
 void commands_describe(enum purpose purpose, const struct catalog_entry *e)
     __attribute__((noreturn));

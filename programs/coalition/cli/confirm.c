@@ -18,6 +18,8 @@ static const struct consequence {
     {"agent resync", "This makes {HOME} accept its hosts' older data, without the work that they "
                      "have lost."},
     {"society remove", "This removes {NAME} from {DIR}, and rejoining needs a new invitation."},
+    {"host remove",
+     "This removes the host {NAME} from {DIR}, and rejoining needs a new invitation."},
     {"artifact rm", "This deletes the agent's shared copy of {ID}."},
     {"workspace evict", "This deletes all artifacts and file reservations of {PEER}."},
     {"board cancel", "This permanently cancels every task that matches {--task}{--author}."},

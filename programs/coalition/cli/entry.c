@@ -3,6 +3,7 @@
 #include "code.h"
 #include "init.h"
 #include "known_services.h"
+#include "past/past.h"
 #include "self.h"
 #include "terminal.h"
 #include "project.h"
@@ -30,10 +31,12 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
     init_if_first();
     if (getenv(MK_ACCEPT_LAYOUTS) != NULL)
         mk_process_accept_layouts();
+    argv = past_service_options(&argc, argv);
     project_note_arguments(argv);
     code_view_install();
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0)
         argv[1] = version;
+    argv = past_start_line(&argc, argv);
     status = complain_conclude(commands_run(PURPOSE_RUN, argc - 1, argv + 1));
     flush_output();
     return status;

@@ -62,8 +62,7 @@ static void help_rows(const char *title, json_t *rows, int column)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
 
-        if (json_object_get(row, "successor") == NULL)
-            help_row(text_at(row, "name"), column, text_at(row, "summary"));
+        help_row(text_at(row, "name"), column, text_at(row, "summary"));
     }
 }
 
@@ -181,29 +180,6 @@ static void help_overview(const struct catalog_entry *root, json_t *page)
     help_text(page, 1);
 }
 
-/* They are named, because scripts search the help to learn whether an option exists. */
-static void help_earlier_options(json_t *page)
-{
-    static const char *const keys[] = {"options", "connection_options", "other_options"};
-    struct mk_buf names = {0};
-
-    for (size_t k = 0; k < MK_COUNT(keys); k++) {
-        json_t *rows = json_object_get(page, keys[k]);
-
-        for (size_t i = 0; i < json_array_size(rows); i++) {
-            json_t *row = json_array_get(rows, i);
-
-            if (json_object_get(row, "successor") != NULL)
-                mk_buf_printf(&names, "%s%s", names.n > 0 ? "; " : "", text_at(row, "name"));
-        }
-    }
-    if (names.n > 0) {
-        printf("\nEarlier forms (see docs/reference/commands/earlier.md):\n  ");
-        help_wrap(2, 2, mk_buf_text(&names));
-    }
-    mk_buf_done(&names);
-}
-
 static void help_own_options(json_t *page, const char *title, bool advanced)
 {
     json_t *all = json_object_get(page, "options"), *rows = json_array();
@@ -228,15 +204,12 @@ static void help_options(json_t *page)
     help_rows("Connection options", json_object_get(page, "connection_options"), COLUMN_OPTIONS);
     help_rows("Options of related commands", json_object_get(page, "other_options"),
               COLUMN_OPTIONS);
-    help_earlier_options(page);
 }
 
 static void help_whole(const struct catalog_entry *e, json_t *page, bool has_options)
 {
     help_usage(page);
     help_summary(e);
-    if (e->successor != NULL)
-        printf("\nThis is an earlier form of `coalition %s`.\n", e->successor);
     help_rows("Commands", json_object_get(page, "commands"), COLUMN_NAMES);
     help_examples(page, "\nExamples:\n");
     help_text(page, 0);
@@ -247,13 +220,13 @@ static void help_whole(const struct catalog_entry *e, json_t *page, bool has_opt
         printf("\nSee `coalition %s COMMAND --help` for details.\n", e->name);
 }
 
-static void help_option_names(const struct catalog_entry *e, const struct syntax *s)
+static void help_option_names(const struct syntax *s)
 {
     puts("--help");
     for (size_t i = 0; s != NULL && option_exists(&s->options[i]); i++) {
         const char *name = option_long_name(&s->options[i]);
 
-        if (name != NULL && !s->options[i].hidden && catalog_option_of(e, name).successor == NULL)
+        if (name != NULL && !s->options[i].hidden)
             printf("--%s\n", name);
     }
 }
@@ -274,7 +247,7 @@ void help_print(enum purpose purpose, const struct catalog_entry *e, const struc
     if (purpose == PURPOSE_JSON)
         print_json(json_incref(page));
     else if (purpose == PURPOSE_OPTION_NAMES)
-        help_option_names(e, s);
+        help_option_names(s);
     else if (purpose == PURPOSE_USAGE)
         help_usage(page);
     else if (e->parent == NULL)

@@ -135,9 +135,8 @@ static json_t *page_option(struct page *p, const struct cli_option *o, const cha
     if (o->required)
         help = mk_arena_printf(&p->arena, "%s (required)", help);
     ranked = catalog_option_of(p->entry, name);
-    return json_pack("{s:s, s:s, s:s*, s:s*}", "name", mk_arena_keep(&p->arena, &flags).p,
-                     "summary", help, "rank", catalog_rank_name(ranked.rank), "successor",
-                     ranked.successor);
+    return json_pack("{s:s, s:s, s:s*}", "name", mk_arena_keep(&p->arena, &flags).p, "summary",
+                     help, "rank", catalog_rank_name(ranked.rank));
 }
 
 static void page_add_options(struct page *p, json_t *page)
@@ -190,8 +189,7 @@ json_t *help_page(const struct catalog_entry *e, const struct syntax *s)
     page_add_options(&p, page);
     json_object_set_new(page, "placeholders",
                         page_placeholders(mk_arena_keep(&p.arena, &p.shown).p));
-    json_object_update_new(page, json_pack("{s:s?, s:s?}", "rank", catalog_rank_name(e->rank),
-                                           "successor", e->successor));
+    json_object_update_new(page, json_pack("{s:s?}", "rank", catalog_rank_name(e->rank)));
     mk_arena_done(&p.arena);
     return page;
 }

@@ -218,25 +218,6 @@ static const struct catalog_entry *options_family(const char *name)
     return e;
 }
 
-/** Spells out an abbreviation that a release accepted, and that a newer option has made ambiguous.
- */
-static bool options_expand_released(char **io_word)
-{
-    static const struct {
-        const char *command, *typed, *meant;
-    } released[] = {{"agent page", "--w", "--with"}, {"mcp", "--w", "--with"}};
-    const struct mk_str name = {*io_word, strcspn(*io_word, "=")};
-
-    for (size_t i = 0; i < MK_COUNT(released); i++) {
-        if (strcmp(options_entry->name, released[i].command) == 0 &&
-            mk_str_is(name, released[i].typed)) {
-            *io_word = mk_arena_printf(&options_arena, "%s%s", released[i].meant, name.p + name.n);
-            return true;
-        }
-    }
-    return false;
-}
-
 /** Sets `command`, and prints its help if the line asks for that. */
 static void options_first_pass(const struct syntax *s, char **argv)
 {
@@ -290,7 +271,7 @@ static void options_report_mistake(const struct syntax *s, const struct argument
     wrong_usage("%s: %s%s", name,
                 a->kind == ARGUMENT_AMBIGUOUS ? "this abbreviation is ambiguous"
                                               : "there is no such option",
-                suggest_option(&options_arena, options_entry, s->options, a->typed));
+                suggest_option(&options_arena, s->options, a->typed));
 }
 
 static void options_second_pass(const struct syntax *s, struct words *w, char **argv)
@@ -306,8 +287,6 @@ static void options_second_pass(const struct syntax *s, struct words *w, char **
             if (a.option != NULL && a.option->value == NULL)
                 option_store(a.option, "errors");
             repeatable = NULL;
-        } else if (a.kind == ARGUMENT_AMBIGUOUS && options_expand_released(line.next - 1)) {
-            line.next--;
         } else if (a.kind != ARGUMENT_POSITIONAL) {
             options_report_mistake(s, &a);
         } else if (s->is_complete != NULL && s->is_complete(w)) {

@@ -13,18 +13,11 @@
 #include "known_services.h"
 
 #include <internal/assert.h>
+#include <internal/cleanup.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
-
-/* In 0.1.0 the verbs of `atlas` shared one parser: each took these options and up to two words,
- * and ignored what it had no use for. Such command lines keep working. */
-static const struct cli_option atlas_options[] = {{"member", 0, "ID", .hidden = true},
-                                                  {"hint", 'H', "TEXT", .hidden = true},
-                                                  {"status", 0, "S", .hidden = true},
-                                                  {"successor", 0, "ID", .hidden = true},
-                                                  {0}};
 
 struct given {
     const struct cli_option *option;
@@ -187,20 +180,6 @@ static int parser_usage(struct parser *p, const struct coa_command *c)
                          fault.text);
 }
 
-static bool parser_is_atlas(const struct parser *p)
-{
-    return strcmp(p->words[0], "atlas") == 0;
-}
-
-/** The first three commands of Atlas ignore what they do not need; later ones are strict. */
-static bool parser_is_lenient(const struct parser *p)
-{
-    const char *name = p->call.command->name;
-
-    return strcmp(name, "atlas list") == 0 || strcmp(name, "atlas get") == 0 ||
-           strcmp(name, "atlas publish") == 0;
-}
-
 static int parser_options(struct parser *p)
 {
     const struct usage *u = &p->call.usage;
@@ -225,8 +204,6 @@ static int parser_options(struct parser *p)
         o.hidden = strcmp(o.name, "max-age") == 0 || strcmp(o.name, "trace") == 0;
         option_add(p, o);
     }
-    for (unsigned i = 0; parser_is_atlas(p) && atlas_options[i].name != NULL; i++)
-        option_add(p, atlas_options[i]);
     json.hidden = !facts;
     option_add(p, json);
     return 0;
@@ -297,7 +274,7 @@ static int parser_take(struct parser *p, const struct given *g)
         option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && (call->command->keys != NULL || g->value != NULL))
         call->json = call->command->keys != NULL; /* any command takes --json=errors */
-    else if (at < 0 && !parser_is_lenient(p))
+    else if (at < 0)
         wrong_usage("%s: `%s` has no such option", name, call->command->name);
     return at;
 }
@@ -339,8 +316,6 @@ static void parser_end(struct parser *p)
     }
     parser_take_all(p, n);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
-    if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
-        p->n_words--;
     if (target_match(call, p->words + n, p->n_words - n, &fault) != 0)
         wrong_usage("%s: expected %s", fault.text,
                     *call->command->usage != '\0' ? call->command->usage : "no argument");
@@ -394,13 +369,15 @@ static bool parser_pass_through(struct parser *p, unsigned n_name, int argc, cha
     return parser_usage(p, c) == 0 && target_match(&p->call, words, n, NULL) == 0;
 }
 
-int service_commands_run(int argc, char **argv)
+/** only may be NULL: all commands of the services are then candidates. */
+static int commands_parse_and_run(const struct coa_command *only, int argc, char **argv)
 {
     struct parser p = {.call.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct reach *r = &p.call.reach;
     const struct cli_option reach_options[] = {
         OPTIONS_IDENTITY(r), OPTION_THROUGH(r), OPTION_TIMEOUT(r, "the committee"),
         OPTION_AGE(r),       OPTION_TRACE(r),   {0}};
+    const struct coa_command *candidates[] = {only, NULL};
     size_t letters = 0; /* each may be an option */
     unsigned n_name;
     int status;
@@ -411,7 +388,7 @@ int service_commands_run(int argc, char **argv)
     p.given = mk_arena_take(&p.arena, letters * sizeof *p.given);
     p.words = mk_arena_take(&p.arena, (size_t)argc * sizeof *p.words);
     p.words[p.n_words++] = argv[0];
-    p.candidates = commands_all(&p.arena);
+    p.candidates = only != NULL ? candidates : commands_all(&p.arena);
     n_name = commands_narrow(p.candidates, (const char *const *)argv, (unsigned)argc);
     argv[0] = mk_arena_printf(&p.arena, "coalition %s", argv[0]);
     status = parser_options(&p);
@@ -427,4 +404,27 @@ int service_commands_run(int argc, char **argv)
     mk_buf_done(&p.options);
     mk_arena_done(&p.arena);
     return status;
+}
+
+int service_commands_run(int argc, char **argv)
+{
+    return commands_parse_and_run(NULL, argc, argv);
+}
+
+int service_commands_forward(const struct coa_command *c, const char *const *words, size_t n)
+{
+    MK_AUTO_ARENA(arena);
+    char **argv = mk_arena_take(&arena, (strlen(c->name) + n + 1) * sizeof *argv);
+    int argc = 0;
+
+    for (struct mk_str rest = mk_str_of(c->name); rest.n > 0;) {
+        const struct mk_str word = mk_str_cut(&rest, ' ');
+
+        argv[argc++] = mk_arena_printf(&arena, "%.*s", (int)word.n, word.p);
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (words[i] != NULL)
+            argv[argc++] = mk_arena_printf(&arena, "%s", words[i]);
+    }
+    return commands_parse_and_run(c, argc, argv);
 }

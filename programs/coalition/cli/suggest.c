@@ -92,15 +92,13 @@ const char *suggest_command(struct mk_arena *a, const struct catalog_entry *fami
     struct best best = {RANK_NONE}, services = {RANK_NONE};
 
     for (const struct catalog_entry *e = root->children; e != NULL; e = catalog_next(root, e)) {
-        if (!catalog_is_apart(family, e, CATALOG_EARLIER))
-            suggest_offer(catalog_is_apart(family, e, CATALOG_SERVICE) ? &services : &best,
-                          suggest_rank_entry(family, e, typed), e->name);
+        suggest_offer(catalog_is_apart(family, e, CATALOG_SERVICE) ? &services : &best,
+                      suggest_rank_entry(family, e, typed), e->name);
     }
     return suggest_text(a, services.rank < best.rank ? &services : &best, "coalition ");
 }
 
-const char *suggest_option(struct mk_arena *a, const struct catalog_entry *e,
-                           const struct cli_option *table, const char *typed)
+const char *suggest_option(struct mk_arena *a, const struct cli_option *table, const char *typed)
 {
     const char *start = typed + strspn(typed, "-");
     const struct mk_str name = {start, strcspn(start, "=")};
@@ -109,7 +107,7 @@ const char *suggest_option(struct mk_arena *a, const struct catalog_entry *e,
     for (const struct cli_option *o = table; option_exists(o); o++) {
         const char *known = option_long_name(o);
 
-        if (known != NULL && !o->hidden && catalog_option_of(e, known).successor == NULL)
+        if (known != NULL && !o->hidden)
             suggest_offer(&best, suggest_rank(name, known), known);
     }
     suggest_offer(&best, suggest_rank(name, "help"), "help");

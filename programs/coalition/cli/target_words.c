@@ -125,7 +125,8 @@ int target_match(struct service_call *call, const char **words, unsigned n, stru
         if (directory == NULL && n == 0 && u->v[0].depth == 0)
             return mk_fault(reterr, MK_EINVALID,
                             "name an agent directory as HOME, or set " TARGET_AGENT_VARIABLE);
-    } else if (words_family_among(call->command, "society") && words_lack(u, "DIR", words, n)) {
+    } else if (words_family_among(call->command, "society host") &&
+               words_lack(u, "DIR", words, n)) {
         directory = target_default_society();
         call->society_is_implied = directory != NULL;
     }
@@ -253,9 +254,7 @@ static void words_lend_credentials(struct service_call *call)
 /* After a reboot, only a gateway would otherwise start the checkout's host. */
 static void words_resume_host(struct service_call *call)
 {
-    const char *verb = strrchr(call->command->name, ' ');
-
-    if (call->society_is_implied && !words_among(mk_str_of(verb + 1), "run start stop"))
+    if (call->society_is_implied)
         door_autostart_resume_host(mk_files_env(), words_given(&call->usage, "DIR"));
 }
 

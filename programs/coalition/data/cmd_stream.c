@@ -1,6 +1,5 @@
-/* cmd_stream.c - `coalition stream tail FILE [COMPONENT] SURFACE`: certified items of a committee's
- * stream; `stream tail --from ADDR --surface NAME` and `stream publish --surface NAME`: a
- * producer's own. */
+/* cmd_stream.c - `coalition stream publish`, and how `get --stream` follows the certified items of
+ * a committee or a producer's own. */
 #include "agent.h"
 #include "collection.h"
 #include "stream.h"
@@ -24,38 +23,21 @@
 static void stream_parse(struct stream_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"count", 'n', "N", "Exit after N items", .number = &in->count, .min = 1,
-         .max = UINT32_MAX},
-        {"oldest", 0, NULL, "Start at the oldest retained item instead of the next one",
-         .given = &in->oldest},
-        {"from", 0, "ADDR", "tail: the producer, <peer hex>@host:port", .text = &in->from},
         {"surface", 0, "NAME", "The name or hex id of a producer's stream", .text = &in->surface},
-        {"listen", 0, "HOST:PORT", "publish: where subscribers connect (default: 127.0.0.1:0)",
+        {"listen", 0, "HOST:PORT", "Where subscribers connect (default: 127.0.0.1:0)",
          .text = &in->listen},
         OPTIONS_IDENTITY(&in->reach),
-        OPTION_EXPECT(&in->reach),
-        OPTION_THROUGH(&in->reach),
-        OPTION_TIMEOUT(&in->reach, "the next item"),
         {0},
     };
     const struct syntax syntax = {
-        .usage = "tail FILE [COMPONENT] SURFACE\ntail --from ADDR --surface NAME\npublish "
-                 "--surface NAME",
+        .usage = "publish --surface NAME",
         .options = options,
-        .json = "Print one JSON object per item",
-        .verbs = (const char *const[]){"tail", "publish", NULL},
+        .verbs = (const char *const[]){"publish", NULL},
         .least = 1,
-        .most = 4,
+        .most = 1,
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    if (in->from != NULL && strchr(in->from, '@') == NULL)
-        wrong_usage("--from takes a producer's address, <peer hex>@host:port; use --oldest to "
-                    "start at the oldest item");
-    if (strcmp(in->words.v[0], "tail") == 0 && in->from == NULL)
-        expect_words(&in->words, 3, 4, syntax.usage);
-    else if (in->reach.expect != NULL)
-        wrong_usage("--expect pins a handshake, so it needs FILE");
 }
 
 /* --- a committee's -------------------------------------------------------------------------- */
@@ -153,41 +135,6 @@ int stream_tail_feed(const struct stream_input *in, struct mk_bond *bond,
     return rv;
 }
 
-/** Binds the component that was named, or the only one of the file. */
-static int stream_tail_bond(const struct stream_input *in, struct agent *a, struct component *c,
-                            struct mk_bond **ret)
-{
-    const char *name = in->words.v[2];
-    struct component *all;
-    char hex[MK_ID_HEX];
-
-    if (in->words.n == 3) {
-        if (agent_components(a, &all) != 1)
-            return complain(STATUS_USAGE, "%s: name the component: tail FILE COMPONENT SURFACE",
-                            in->words.v[1]);
-        name = mk_id_hex(&all->reference.stable_id, hex);
-    }
-    return agent_bond(a, name, in->reach.timeout_ms, c, ret);
-}
-
-static int stream_tail_committee(const struct stream_input *in)
-{
-    const struct mk_surface_spec *spec = NULL;
-    struct component c;
-    struct mk_bond *bond = NULL;
-    struct agent a;
-    int rv = agent_open_to_read(&a, in->words.v[1], &in->reach);
-
-    if (rv == 0)
-        rv = stream_tail_bond(in, &a, &c, &bond);
-    if (rv == 0)
-        rv = agent_surface(&c, in->words.v[in->words.n - 1], MK_SURFACE_STREAM, &spec);
-    if (rv == 0)
-        rv = stream_tail_feed(in, bond, spec);
-    agent_close(&a);
-    return rv;
-}
-
 /* --- a producer's ---------------------------------------------------------------------------- */
 
 struct direct {
@@ -221,8 +168,7 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
     if (d->in->surface == NULL || d->in->surface[0] == '\0')
         return mk_fault(fault, MK_EINVALID,
                         "--surface: give the stream's name, or its id in 64 hex digits; see "
-                        "`coalition stream %s --help`",
-                        d->in->words.v[0]);
+                        "`coalition stream publish --help`");
     d->surface = id_of_word("--surface", d->in->surface, &hashed);
     rv = load_tickets(&d->in->reach, &o.tickets, &d->arena, fault);
     if (rv == 0 && d->in->reach.key != NULL) {
@@ -412,7 +358,5 @@ int cmd_stream(int argc, char **argv)
     struct stream_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
 
     stream_parse(&in, argc, argv);
-    if (strcmp(in.words.v[0], "tail") == 0)
-        return in.from != NULL ? stream_tail_direct(&in) : stream_tail_committee(&in);
     return stream_publish(&in);
 }

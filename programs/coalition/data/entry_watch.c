@@ -8,6 +8,43 @@
 
 #include <string.h>
 
+struct collection_watch {
+    const struct mk_surface_spec *spec;
+    struct mk_env *loop;
+    uint64_t count; /* it ends after so many changes; 0: never */
+    bool json;
+    uint64_t n;
+    int status;
+    struct mk_fault fault;
+};
+
+/** Counts a change. False: it came after the last one, as the loop stops only at its turn's end. */
+static bool collection_watch_take(struct collection_watch *w)
+{
+    if (w->count > 0 && w->n == w->count)
+        return false;
+    if (++w->n == w->count)
+        mk_loop_stop(w->loop);
+    return true;
+}
+
+static void collection_watch_end(struct collection_watch *w, int status,
+                                 const struct mk_fault *fault)
+{
+    w->status = status;
+    if (fault != NULL)
+        w->fault = *fault;
+    mk_loop_stop(w->loop);
+}
+
+/** Runs the loop until the watch ends or a signal comes; a status. */
+static int collection_watch_run(struct collection_watch *w)
+{
+    mk_loop_stop_on_signal(w->loop);
+    mk_loop_run(w->loop);
+    return complain_of(w->status, &w->fault);
+}
+
 #define WATCH_CHECK_NS MK_S
 #define WATCH_MISSES 2u
 

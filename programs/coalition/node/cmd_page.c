@@ -49,7 +49,7 @@ static void page_print(struct mk_arena *arena, const struct mk_key *key, const c
         puts(link != NULL ? link : token);
 }
 
-/* Scripts rely on the bare token, and `coalition node --http` may serve a page all the same. */
+/* Scripts rely on the bare token, and `host start --http` may serve a page all the same. */
 static void page_explain_token(const char *node, const char *config)
 {
     complain(

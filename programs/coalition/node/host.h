@@ -1,4 +1,4 @@
-/* host.h - what the commands share that work on a node's folder: `host`, `page` and `node`. */
+/* host.h - what the commands share that work on a node's folder: `host` and `page`. */
 #ifndef PROGRAMS_HOST_H
 #define PROGRAMS_HOST_H
 

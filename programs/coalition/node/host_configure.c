@@ -43,8 +43,7 @@ static void host_report(const struct input *in, json_t *names)
     printf("%s:", in->config);
     for (size_t i = 0; i < json_array_size(names); i++)
         printf("%s %s", i > 0 ? "," : "", json_string_value(json_array_get(names, i)));
-    printf("%s%s\n", in->found ? "; the next start founds what is new" : "",
-           in->plan.n_joins > 0 ? "; start the node with --join" : "");
+    printf("%s\n", in->found ? "; the next start founds what is new" : "");
 }
 
 static int host_configure(struct input *in, const struct mk_peer *peer)

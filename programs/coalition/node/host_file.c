@@ -139,7 +139,7 @@ static int file_check_runnable(const struct draft *d, const char *path, const ch
     const bool lacks_code =
         own != NULL && own->published != NULL && !coa_code_of(NULL, own->config.content);
 
-    /* A script may run `host configure` without the program, and name it only for `node`. */
+    /* A script may run `host configure` without the program, and name it only for `host start`. */
     if (lacks_code && !d->plan->self_contained)
         complain(STATUS_DONE,
                  "warning: %s is of the type %s, which is not built in; the node will not start "

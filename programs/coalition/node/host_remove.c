@@ -1,6 +1,5 @@
 /* host_remove.c - `coalition host remove NODE HOST`: proposes to remove a host from the committees
  * that it shares with the owner's node. In a society, it votes to end the host's membership. */
-#include "cli/commands.h"
 #include "confirm.h"
 #include "host.h"
 #include "change_text.h"
@@ -8,6 +7,8 @@
 #include "operate/owners.h"
 #include "quorum_consent.h"
 #include "health.h"
+#include "service_commands.h"
+#include "society/society.h"
 #include "target.h"
 
 #include <mosaik/text.h>
@@ -183,9 +184,6 @@ static int remove_vote(struct removing *r)
     const struct remove_vote *v = &r->vote;
     struct mk_arena *a = &r->owner.arena;
     const char *const words[] = {
-        "society",
-        "remove",
-        "--host",
         v->reason != NULL ? mk_arena_printf(a, "--reason=%s", v->reason) : NULL,
         timeout_was_given() ? mk_arena_printf(a, "--timeout=%u", (v->timeout_ms + 999) / 1000)
                             : NULL,
@@ -203,7 +201,7 @@ static int remove_vote(struct removing *r)
         (void)host_default_society();
     if (r->n_components > 0 || r->words.json)
         wrong_usage("--component and --json do not apply to a society's host");
-    status = commands_forward(words, MK_COUNT(words));
+    status = service_commands_forward(&society_host_remove, words, MK_COUNT(words));
     mk_arena_done(a);
     return status;
 }
@@ -224,7 +222,7 @@ int cmd_host_remove(int argc, char **argv)
          "In a society: keep them without asking; a script does so by default",
          .given = &r.vote.keep_agents, .yields = true},
         {"no-hold-tasks", 0, NULL,
-         "In a society: go on handing out the removed members' tasks, which are otherwise held "
+         "In a society: keep handing out the removed members' tasks, which are otherwise held "
          "back",
          .given = &r.vote.no_hold_tasks, .yields = true},
         {"free-space", 0, NULL,

@@ -1,36 +1,39 @@
 /* host_start.c - `coalition host start` and `host stop`: any node in the background, without root.
  *
- * The supervisor, or with --unsupervised this process, runs `coalition node`, which decides whether
- * to trust the node file's `program`.
+ * A supervisor runs `host start DIR --unsupervised`. That decides whether to trust the node file's
+ * `program` (project.h), and runs the node in its own process. If it is also asked to set the node
+ * up, it does that first, and then executes itself without those options.
  */
 #include "host_start.h"
 #include "cli/commands.h"
 #include "digests.h"
 #include "known_services.h"
 #include "native.h"
+#include "node_log.h"
+#include "node_process.h"
 #include "operate/may_stop.h"
 #include "project.h"
 #include "self.h"
+#include "service_commands.h"
 #include "society/society.h"
 #include "supervisor/supervisor.h"
 #include "target.h"
 
+#include <internal/cleanup.h>
 #include <internal/restarts.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define START_STALE ".restart" /* exists if the node file was replaced while the node ran */
 
-/* --join only permits what a roster lacks; `host start` reports such a node as waiting. */
-static const struct supervisor_kind start_kind = {.command = "host",
-                                                  .description = "Coalition node",
-                                                  .run = {"node", "--join", "--renew-tickets"},
-                                                  .ready_text = "listens on "};
+static const struct supervisor_kind start_kind = {
+    .name = "host", .description = "Coalition node", .ready_text = "listens on "};
 
 struct start {
     struct words words;
@@ -41,7 +44,8 @@ struct start {
     const char *config;
     const char *log_format; /* may be NULL */
     uint32_t timeout_ms;
-    bool wait, no_unit, foreground, resume, unsupervised, set_aside;
+    bool wait, no_unit, foreground, resume, unsupervised, set_aside, under_up;
+    bool only_runs; /* it is unsupervised, and has nothing to set up */
     bool has_unit;
     json_t *digests; /* NULL without a file */
 };
@@ -107,12 +111,10 @@ static int start_stop(const struct start *s)
 }
 
 /* A society's host has further duties, and its own unit. */
-static int start_as_society(struct start *s, const char *verb, const char *dir)
+static int start_as_society(struct start *s, const struct coa_command *c, const char *dir)
 {
     const char *timeout = mk_arena_printf(&s->arena, "--timeout=%u", (s->timeout_ms + 999) / 1000);
-    const char *const words[] = {"society",
-                                 verb,
-                                 s->words.json && !s->unsupervised ? "--json" : NULL,
+    const char *const words[] = {s->words.json ? "--json" : NULL,
                                  s->no_unit ? "--no-systemd" : NULL,
                                  s->foreground ? "--foreground" : NULL,
                                  s->resume ? "--resume" : NULL,
@@ -120,7 +122,7 @@ static int start_as_society(struct start *s, const char *verb, const char *dir)
                                  "--",
                                  dir};
 
-    return start_close(s, commands_forward(words, MK_COUNT(words)));
+    return start_close(s, service_commands_forward(c, words, MK_COUNT(words)));
 }
 
 static const char *start_named(const struct start *s)
@@ -141,7 +143,7 @@ int cmd_host_stop(int argc, char **argv)
     dir = start_named(&s);
     kind = target_kind_of(dir);
     if (kind == TARGET_SOCIETY || (kind != TARGET_NODE && society_starts_by_itself(dir)))
-        return start_as_society(&s, "stop", dir);
+        return start_as_society(&s, &society_host_stop, dir);
     status = start_open(&s, dir);
     started = supervisor_has_unit(&s.host) || supervisor_has_flag(&s.host, SUPERVISOR_RUNS);
     if (status == 0 && supervisor_has_flag(&s.host, SUPERVISOR_READY))
@@ -438,32 +440,46 @@ static void start_put_node_options(struct mk_buf *argv, struct start *s)
     }
 }
 
-static bool start_has_node_options(struct start *s)
-{
-    struct mk_buf argv = {0};
-    bool has;
-
-    start_put_node_options(&argv, s);
-    has = argv.n > 0;
-    mk_buf_done(&argv);
-    return has;
-}
-
 /* The node takes over the process id, so that it gets the signals of whoever started it. */
 static int start_become_node(struct start *s, const char *node)
 {
+    const char *const start[] = {s->host.program, "host", "start", "--unsupervised"};
     const char *const end[] = {"--", node, NULL};
     struct mk_buf argv = {0};
     int status;
 
-    mk_buf_put(&argv, &s->host.program, sizeof s->host.program);
-    mk_buf_put(&argv, start_kind.run, sizeof start_kind.run);
+    mk_buf_put(&argv, start, sizeof start);
     start_put_node_options(&argv, s);
     mk_buf_put(&argv, end, sizeof end);
     execv(s->host.program, (char *const *)(void *)argv.p);
     status = complain(STATUS_CHECK, "cannot run %s: %s", s->host.program, strerror(errno));
     mk_buf_done(&argv);
     return status;
+}
+
+static int start_run_node(struct start *s, const char *node)
+{
+    const bool is_society = target_kind_of(node) == TARGET_SOCIETY;
+    const struct node_process_options o = {.config = file_in_folder(node, HOST_CONFIG),
+                                           .http = s->setup.plan.http,
+                                           .origins = s->setup.plan.origins,
+                                           .found = s->setup.found,
+                                           .set_aside = s->set_aside,
+                                           /* A society and `up` renew their own. */
+                                           .renew_tickets = !is_society && !s->under_up,
+                                           .under_up = s->under_up};
+
+    node_log_open(s->log_format != NULL && strcmp(s->log_format, "json") == 0);
+    if (is_society)
+        MK_TRY(service_commands_forward(&society_host_check, (const char *[]){"--", node}, 2));
+    else if (target_kind_of(o.config) == TARGET_UNKNOWN)
+        wrong_usage("%s has no node.toml; `coalition host configure` writes one", o.config);
+    s->node = target_directory(o.config);
+    MK_TRY(host_check_owner(s->node, o.config));
+    MK_TRY(host_unmark_key(s->node));
+    if (!s->under_up)
+        start_mention_program(s);
+    return node_process_run(&o);
 }
 
 /* --- the command line ------------------------------------------------------------------------- */
@@ -478,6 +494,9 @@ static void start_check_options(const struct start *s)
                     "and --resume");
     if (!s->unsupervised && (s->set_aside || s->log_format != NULL))
         wrong_usage("--log and --set-aside need --unsupervised");
+    if (s->log_format != NULL && strcmp(s->log_format, "json") != 0 &&
+        strcmp(s->log_format, "text") != 0)
+        wrong_usage("--log is \"%s\"; it must be text or json", s->log_format);
     if (p->dir != NULL && s->words.n == 0)
         wrong_usage("--dir needs FILE, as in `coalition host start harbour.json --dir node`");
     if (p->dir != NULL)
@@ -532,6 +551,7 @@ static void start_parse(struct start *s, int argc, char **argv)
          "With --unsupervised: if the log is damaged, move it away and refill it from the other "
          "members; safe only while a majority of each committee is healthy",
          .given = &s->set_aside, .yields = true},
+        {"under-up", .given = &s->under_up, .hidden = true, .yields = true},
         {0},
     };
     const struct syntax syntax = {.usage = "FILE --dir DIR\n[DIR]\nNODE --unsupervised",
@@ -539,14 +559,23 @@ static void start_parse(struct start *s, int argc, char **argv)
                                   .json = JSON_ONE,
                                   .most = 1};
 
-    parse_command(&s->words, &syntax, argc, argv);
+    parse_options(&s->words, &syntax, argc, argv);
     host_check_sources(p);
     journal_check_words(p->journal);
     s->setup.consent.json = s->words.json;
     s->setup.consent.timeout_ms = timeout_was_given() ? s->timeout_ms : 0;
     start_check_options(s);
+    if (commands_purpose() == PURPOSE_CHECK)
+        exit(STATUS_DONE);
     if (p->dir != NULL)
         s->setup.file = s->words.v[0];
+    s->only_runs = s->unsupervised && p->dir == NULL && !p->journal.on && !p->journal.off &&
+                   (!project_has_option() || target_kind_of(start_named(s)) == TARGET_SOCIETY);
+    if (s->only_runs) {
+        s->words.v[0] = start_named(s);
+        s->words.n = 1;
+    }
+    project_switch(s->only_runs ? PROJECT_RUNS_NODE : "host start", &s->words);
 }
 
 static int start_check_directory(const char *dir, bool has_file)
@@ -596,9 +625,10 @@ int cmd_host_start(int argc, char **argv)
             STATUS_USAGE,
             "a society keeps no journal, because it promises that erased texts leave "
             "its disks; for another organism on its node, use `coalition host journal`");
-    if (s.setup.file == NULL && target_kind_of(dir) == TARGET_SOCIETY &&
-        !start_has_node_options(&s))
-        return start_as_society(&s, s.unsupervised ? "run" : "start", dir);
+    if (s.only_runs)
+        return start_close(&s, start_run_node(&s, dir));
+    if (s.setup.file == NULL && target_kind_of(dir) == TARGET_SOCIETY)
+        return start_as_society(&s, &society_host_start, dir);
     status = start_open_node(&s, dir);
     if (status == 0)
         status = project_check_needed(dir, s.setup.file != NULL ? target_file(s.setup.file) : NULL);
@@ -608,7 +638,7 @@ int cmd_host_start(int argc, char **argv)
         status = start_check_unsupervised(&s);
     if (status == 0)
         status = s.unsupervised ? start_configure(&s) : start_prepare(&s);
-    if (status == 0 && (s.foreground || s.unsupervised))
+    if (status == 0 && s.foreground)
         start_mention_program(&s);
     if (status == 0 && (s.foreground || s.unsupervised) && s.digests != NULL) {
         digests_print(s.digests);

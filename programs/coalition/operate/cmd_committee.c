@@ -1,5 +1,6 @@
 /* cmd_committee.c - `coalition committee FILE --component C`: reads the options, and chooses the
  * committees to show (committee_show.c) or to change (committee_change.c). */
+#include "cli/commands.h"
 #include "committee.h"
 #include "host_names.h"
 #include "confirm.h"
@@ -14,6 +15,7 @@
 #include <string.h>
 
 #define WAIT_CHECK_MS 10000u
+#define LIST_OPTIONS 5
 #define ADVICE_FILE "give the file that its members run, or the directory of `coalition up`"
 
 /** Call it once the files are open, since they may name the host. */
@@ -89,14 +91,27 @@ static void committee_check_input(const struct committee_input *in)
 
 static void committee_parse(struct committee_input *in, int argc, char **argv)
 {
+    const bool lists = strcmp(commands_current()->name, "committee list") == 0;
     const char *quorum = NULL;
     bool trust = false;
-    const struct cli_option options[] = {
+    struct cli_option options[] = {
         {"component", 'c', "C",
          "A module's kind, or an organism's role or name (default: show all)",
          .text = &in->component},
-        {"add", 'a', "PEER", "Add this peer to the roster; its node must be running with --join",
-         .text = in->adding, .count = &in->n_add, .max = MK_ROSTER_MAX},
+        {"may-stop", 0, NULL,
+         "FILE is your node's directory: say whether its committees continue without it",
+         .given = &in->may_stop},
+        {"wait", 'w', NULL,
+         "Wait until every member answers, votes and has caught up; with --may-stop, until it may",
+         .given = &in->wait},
+        {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
+         .given = &in->trace},
+        {"timeout", 't', "S", "How long to wait (default: 60s; with --check: 10s)",
+         .given = &in->timeout_given, .ms = &in->timeout_ms},
+        /* Those that follow are not options of `committee list`. */
+        [LIST_OPTIONS] = {"add", 'a', "PEER",
+                          "Add this peer to the roster; its node must be running",
+                          .text = in->adding, .count = &in->n_add, .max = MK_ROSTER_MAX},
         {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
          .count = &in->n_remove, .max = MK_ROSTER_MAX},
         {"cancel", 0, NULL, "Cancel a roster change whose new members are still catching up",
@@ -127,22 +142,12 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "With --recover: perform the recovery, signed by the operator or, with trust = "
          "\"majority\", by a quorum of the owners",
          .given = &in->accept_loss},
-        {"may-stop", 0, NULL,
-         "FILE is your node's directory: say whether its committees continue without it",
-         .given = &in->may_stop},
-        {"wait", 'w', NULL,
-         "Wait until every member answers, votes and has caught up; with --may-stop, until it may",
-         .given = &in->wait},
-        {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
-         .given = &in->trace},
         OPTION_SIGNING_KEY(
             &in->signing,
             "The operator's key. A roster change also accepts the keys of a majority, one --key "
             "each; with trust = \"majority\" it needs those of a quorum"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
-        {"timeout", 't', "S", "How long to wait (default: 60s; with --check: 10s)",
-         .given = &in->timeout_given, .ms = &in->timeout_ms},
         {0},
     };
     const struct syntax syntax = {
@@ -154,9 +159,12 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
     };
     struct words w;
 
+    if (lists)
+        options[LIST_OPTIONS] = (struct cli_option){};
     parse_command(&w, &syntax, argc, argv);
-    if (strcmp(w.v[0], "list") != 0) /* `committee list FILE` */
-        expect_words(&w, 1, 1, syntax.usage);
+    if (strcmp(w.v[0], "list") != 0 || trust || committee_changes_roster(in) || in->transfer ||
+        in->check || in->recover)
+        expect_words(&w, 1, 1, "FILE");
     in->file = w.v[w.n - 1];
     in->json = w.json;
     in->keeps_majority = quorum != NULL && strcmp(quorum, "majority") == 0;

@@ -3,6 +3,7 @@
 #include "known_services.h"
 #include "native.h"
 #include "node/host.h"
+#include "past/past.h"
 #include "present.h"
 #include "project.h"
 #include "self.h"
@@ -68,6 +69,11 @@ bool project_was_named(void)
     return option_value != NULL || (!chosen && *coa_added_services() != NULL);
 }
 
+bool project_has_option(void)
+{
+    return option_value != NULL || host_modules.n > 0;
+}
+
 void project_pin_children(void)
 {
     if (setenv(CHOSEN, project_origin() != NULL ? project_origin() : "1", 1) != 0)
@@ -82,7 +88,7 @@ void project_unpin_children(void)
 static bool switch_needs_code(const char *command)
 {
     static const char *const commands[] = {
-        "backup", "check organism", "compose",  "handshake", "host", "node",         "organism",
+        "backup", "check organism", "compose",  "handshake", "host", "organism",
         "replay", "restore",        "services", "up",        "fork", "check upgrade"};
 
     for (size_t i = 0; i < MK_COUNT(commands); i++) {
@@ -331,6 +337,13 @@ static bool switch_read_program(struct coa_node_program *ret, struct stat *ret_s
            ret->words[0] != NULL;
 }
 
+/** Never returns. The words are the `program` of that node file. */
+static void switch_execute_stored(const char *config, const char *const *words)
+{
+    switch_execute(mk_files_beside(&arena, config, mk_str_of(words[0])),
+                   past_script_words(&arena, config, words + 1));
+}
+
 static void switch_by_node_file(const char *command, const char *config)
 {
     struct coa_node_program program;
@@ -345,14 +358,14 @@ static void switch_by_node_file(const char *command, const char *config)
             complain(STATUS_USAGE,
                      "%s %s, so its `program` is not run; name one that you trust with --program",
                      config, reason));
-    if (strcmp(command, "node") == 0)
+    if (strcmp(command, PROJECT_RUNS_NODE) == 0)
         native_resume(config);
     reason = project_missing(&arena, config);
     if (reason != NULL)
         complain_exit(complain(STATUS_USAGE, "%s", reason));
-    if (strcmp(command, "node") == 0)
+    if (strcmp(command, PROJECT_RUNS_NODE) == 0)
         project_record_node(target_directory(config), program.words);
-    switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])), program.words + 1);
+    switch_execute_stored(config, program.words);
 }
 
 /* For a node that was started by its organism's program, and not through its node file. */
@@ -392,8 +405,7 @@ static void switch_by_node_record(const char *command, const char *dir)
         return;
     missing = project_missing(&arena, config);
     if (missing == NULL)
-        switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])),
-                       program.words + 1);
+        switch_execute_stored(config, program.words);
     if (!diagnoses) /* `doctor` reports it as a finding */
         complain(STATUS_DONE, "warning: %s", missing);
 }
@@ -547,14 +559,14 @@ void project_switch(const char *command, const struct words *w)
     const bool decides = strcmp(command, "host agree") == 0 ||
                          strcmp(command, "host remove") == 0 ||
                          strcmp(command, "host recover") == 0;
-    const bool acts_as_node = decides || strcmp(command, "node") == 0 ||
+    const bool acts_as_node = decides || strcmp(command, PROJECT_RUNS_NODE) == 0 ||
                               strcmp(command, "backup") == 0 || strcmp(command, "fork") == 0;
     bool takes_module;
 
     running = command;
     if (decides || strcmp(command, "upgrade") == 0)
         switch_to_service_user(w->v[0]);
-    if (strcmp(command, "node") == 0 && *coa_added_services() != NULL)
+    if (strcmp(command, PROJECT_RUNS_NODE) == 0 && *coa_added_services() != NULL)
         switch_record_self(file_in_folder(w->v[0], "node.toml"));
     if (acts_as_node)
         switch_choose_engine(file_in_folder(w->v[0], "node.toml"));

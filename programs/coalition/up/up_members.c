@@ -57,7 +57,7 @@ static bool member_address(const struct up *u, const char *node, char *ret, size
 }
 
 /** The positions of a child's arguments, after the words that start this program. */
-enum { ARG_CONFIG = 1, ARG_HTTP = 5 };
+enum { ARG_CONFIG = 3, ARG_HTTP = 7 };
 
 static const char *member_argument(const struct child *c, size_t position)
 {
@@ -332,8 +332,8 @@ static int member_choose_http(struct up *u, char *ret, size_t size)
 
 static const char *const *member_command(struct up *u, const char *config, const char *http)
 {
-    const char *words[ARG_HTTP + ORIGIN_WORDS_MAX + 2] = {"node", config, "--found",
-                                                          "--rule-output"};
+    const char *words[ARG_HTTP + ORIGIN_WORDS_MAX + 2] = {"host", "start",   "--unsupervised",
+                                                          config, "--found", "--under-up"};
     const struct origin_words *origins = &u->in.origins;
     unsigned n = ARG_HTTP - 1;
 

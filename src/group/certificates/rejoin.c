@@ -64,7 +64,7 @@ static int rejoin_check_roster(struct mk_group *g, const struct mk_roster *r,
         return 0;
     return mk_fault_for(
         reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
-        "roster: a trust needs %zu members that sign, and %zu do; %.16s " MK_PHRASE_UNLINKED
+        "roster: a trust needs %zu members that sign, and %zu do; %.16s has no link to the leader"
         " or is new and has not met enough of the others; let all members reach each "
         "other, then ask again",
         mk_trust_quorum(trust, r), signers, MK_HEX(silent));

@@ -355,9 +355,9 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
     g->ordering->run(g, MK_ORDER_LOAD);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED && g->diverged.epoch == 0)
-        return mk_fault(reterr, MK_EINVALID,
-                        "this node's peer is not on the roster; check `key`, or start a new member "
-                        "with --join");
+        return mk_fault(
+            reterr, MK_EINVALID,
+            "this node's peer is not on the roster; check its key, or set `join` for a new member");
     if (g->found.known) {
         mk_results_open(g);
         mk_doubts_open(g);

@@ -123,21 +123,20 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
         detail = m->detail;
     }
     if (refused > 0 && clause != UINT32_MAX)
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s refused by clause %u", refused,
+        snprintf(out, n, "no majority: %u member%s refused by clause %u", refused,
                  refused == 1 ? "" : "s", clause);
     else if (refused > 0)
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": refused by %u member%s (%.120s)", refused,
+        snprintf(out, n, "no majority: refused by %u member%s (%.120s)", refused,
                  refused == 1 ? "" : "s", detail);
     else if (other != NULL)
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %.200s", other);
+        snprintf(out, n, "no majority: %.200s", other);
     else if (lost > 0)
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s lost the disk", lost,
-                 lost == 1 ? "" : "s");
+        snprintf(out, n, "no majority: %u member%s lost the disk", lost, lost == 1 ? "" : "s");
     else if (blank > 0)
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s damaged or without a log", blank,
+        snprintf(out, n, "no majority: %u member%s damaged or without a log", blank,
                  blank == 1 ? " is" : "s are");
     else
-        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u of %u members linked", reachable,
+        snprintf(out, n, "no majority: %u of %u members linked", reachable,
                  (unsigned)g->reseat.roster.peers.n);
 }
 

@@ -98,7 +98,7 @@ static int prepare_check_quorum(const struct mk_group *g, const struct mk_trust 
     return mk_fault_for(
         reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
         "roster: the change could not finish: %zu members of the %s roster must sign, "
-        "and %zu can; %.16s " MK_PHRASE_UNLINKED " or is still catching up; start it%s first",
+        "and %zu can; %.16s has no link to the leader or is still catching up; start it%s first",
         quorum, r == &g->reseat.roster ? "present" : "next", signers, MK_HEX(absent),
         r == &g->reseat.roster ? "" : " or replace it");
 }
@@ -125,7 +125,7 @@ int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr)
     if (g->prepare.change->logged)
         return mk_fault_for(
             reterr, MK_EREFUSED, MK_CAUSE_CHANGE_UNDER_WAY,
-            "roster: a member " MK_PHRASE_REPLACING
+            "roster: a member is being replaced"
             ", and that change is in the log already; ask for another one after it");
     prepare_drop(g);
     return 0;
@@ -330,7 +330,7 @@ int mk_prepare_offer(struct mk_group *g, const struct mk_proposal *p, struct mk_
     if (absent != NULL) {
         mk_hex(hex, absent, 8);
         return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
-                            "roster: %s is new and " MK_PHRASE_UNLINKED "; start it first", hex);
+                            "roster: %s is new and has no link to the leader; start it first", hex);
     }
     absent = prepare_outdated(g, &p->roster);
     if (absent != NULL) {

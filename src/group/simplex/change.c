@@ -69,9 +69,9 @@ static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
         const struct mk_link *l = mk_net_link(g->outer, p);
 
         if (is_new && l == NULL)
-            return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
-                                "roster: %.16s is new and " MK_PHRASE_UNLINKED "; start it first",
-                                MK_HEX(p));
+            return mk_fault_for(
+                reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
+                "roster: %.16s is new and has no link to the leader; start it first", MK_HEX(p));
         if (is_new && mk_link_protocols(l).newest < mk_state_level(g->st))
             return mk_fault(
                 reterr, MK_EREFUSED,
@@ -87,7 +87,7 @@ static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
     return mk_fault_for(
         reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
         "roster: the change could not finish: %zu members of the %s roster must sign, "
-        "and %zu can; %.16s " MK_PHRASE_UNLINKED " or is still catching up; start it first",
+        "and %zu can; %.16s has no link to the leader or is still catching up; start it first",
         mk_trust_quorum(trust, r), r == &g->reseat.roster ? "present" : "next", signers,
         MK_HEX(absent));
 }
@@ -176,7 +176,7 @@ int mk_sx_change_submit(struct mk_sx *x, const struct mk_proposal *p, struct mk_
             change_begin(x, p);
     } else if (mk_state_is_paused(g->st) || (x->change != NULL && x->change->is_submitted)) {
         rv = mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_CHANGE_UNDER_WAY,
-                          "roster: a member " MK_PHRASE_REPLACING
+                          "roster: a member is being replaced"
                           ", and that change is in the log already; ask for another one after it");
     } else {
         change_drop(x);

@@ -75,10 +75,10 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
     const struct mk_id *actual = stable_id != NULL ? hub_runs_of(h, stable_id) : NULL;
 
     if (actual != NULL)
-        snprintf(detail, MK_REASON_MAX, "deployment %.16s " MK_PHRASE_NOT_RUN ", but %.16s is",
+        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here, but %.16s is",
                  MK_HEX(asked), MK_HEX(actual));
     else
-        snprintf(detail, MK_REASON_MAX, "deployment %.16s " MK_PHRASE_NOT_RUN "%s", MK_HEX(asked),
+        snprintf(detail, MK_REASON_MAX, "deployment %.16s is not run here%s", MK_HEX(asked),
                  stable_id != NULL ? ", nor another one of this component" : "");
     return MK_CLOSE_OTHER_DEPLOYMENT;
 }

@@ -218,8 +218,8 @@ void mk_host_log(struct mk_host *h, const char *fmt, ...)
 #define WHY_OUTSIDE                                                                           \
     "this node's key is not on the roster. A new member waits until it is added (`coalition " \
     "host agree`, `society add-host` or `committee --add`); a removed one can be stopped. "   \
-    "If the key file was replaced, put the old one back, or start with --join "               \
-    "and an empty `dir`"
+    "If the key file was replaced, put the old one back, or start with "                      \
+    "an empty `dir`"
 
 /** What was found on the disk, and that it was mended. */
 static void host_log_damage(struct mk_host *h, const struct mk_group_status *s)

@@ -166,7 +166,7 @@ int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,
 
     if (h == NULL)
         return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
-                            "that deployment " MK_PHRASE_NOT_RUN);
+                            "that deployment is not run here");
     mk_host_dial_roster(h, next);
     return mk_group_propose(h->group, &(struct mk_proposal){*next, signatures}, reterr);
 }

@@ -199,7 +199,7 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
 
     if (h == NULL)
         return mk_fault_for(fault, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
-                            "that deployment " MK_PHRASE_NOT_RUN);
+                            "that deployment is not run here");
     switch ((enum mk_operate_tag)o->tag) {
     case mk_operate_Propose:
         if (mk_group_proposal_valid(h->group, &o->u.propose.proposal))

@@ -244,7 +244,7 @@ int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
 
     if (h == NULL)
         return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
-                            "that deployment " MK_PHRASE_NOT_RUN);
+                            "that deployment is not run here");
     if (mk_group_marker(h->group, &over).n > 0) /* it tells the same marker from another */
         return mk_group_retire(h->group, &(struct mk_retire){*marker}, reterr);
     mk_retire_message(&x.message, deployment, marker);
@@ -279,7 +279,7 @@ int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
 
     if (h == NULL || !mk_hosted_state(n, &present, &h->deployment))
         return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
-                            "that deployment " MK_PHRASE_NOT_RUN);
+                            "that deployment is not run here");
     rv = mk_group_check_access(h->group, c, reterr);
     if (rv == MK_ERETIRED && !mk_marker_carries(mk_group_marker(h->group, &over)))
         return MK_EREFUSED;

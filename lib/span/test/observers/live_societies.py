@@ -17,12 +17,12 @@ from live_bed import ask, checked, run
 from service_bed import coalition_of, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, Malformed, Refused, id_of, new_key, peer_of
-from mosaik.board import Board
-from mosaik.market import Market
-from mosaik.reputation import Reputation
-from mosaik.swarm import Swarm
-from mosaik.voice import Voice
+from coalition import Agent, Malformed, Refused, id_of, new_key, peer_of
+from coalition.board import Board
+from coalition.market import Market
+from coalition.reputation import Reputation
+from coalition.swarm import Swarm
+from coalition.voice import Voice
 
 WAIT = ('--timeout', str(int(PATIENCE) // 2))
 SELLER = new_key()

@@ -169,7 +169,7 @@ impl<C: Value> Service<C> {
 
 /// The rules are in this executable, so the library's build id does not identify them.
 fn set_code() {
-    if !env::args_os().any(|word| word == "node") {
+    if !env::args_os().any(|word| word == "--unsupervised" || word == "node") {
         return;
     }
     if let Ok(program) = env::current_exe().and_then(std::fs::read) {

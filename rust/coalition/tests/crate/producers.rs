@@ -47,7 +47,7 @@ async fn the_program_reads_a_producer_and_a_late_subscriber_learns_what_it_lost(
     let ((network, address), reader) = (server().await, client().await);
     let producer = network.produce("news", OPEN).await.unwrap();
     producer.send(&Raw(b"hello".into())).await.unwrap();
-    let tail = format!("stream tail --from {address} --surface news --oldest -n 1 --timeout 120");
+    let tail = format!("get --producer {address} --stream news --oldest -n 1 --timeout 120");
     assert!(Folder::new("producer").coalition(&tail).contains("hello"));
 
     let first = async |start| {

@@ -82,7 +82,7 @@ export function spannedProblems(m) {
   ].filter(Boolean);
 }
 
-// A short-lived ticket is due after two thirds of its life, when --renew-tickets replaces it.
+// A short-lived ticket is due after two thirds of its life, when the node replaces it.
 export function ticketProblems(ticket, now) {
   const left = ticket.expires_ms - now;
   const advice = 'Issue another and replace its file.';

@@ -1,4 +1,5 @@
-/* cmd_node.c - `coalition node CONFIG`: one node in the foreground. */
+/* node_process.c - see node_process.h. */
+#include "node_process.h"
 #include "attest.h"
 #include "host.h"
 #include "native.h"
@@ -42,18 +43,17 @@
 
 struct node_process {
     struct coa_node_file file;
-    const char *config, *http; /* http: of --http, or NULL */
-    struct origin_words origins;
+    struct node_process_options options;
+    const char *config;
     struct mk_arena arena;
     struct mk_key key;
     struct mk_env *loop;
     struct mk_node *node;
     struct credentials_attest attest; /* empty without [attest] */
     struct signer_node_keys *sealing; /* NULL without [sealing] */
-    bool found, join, set_aside, renew_tickets, log_json;
-    struct mk_fault failed;  /* why the node ended by itself */
-    struct mk_fault stopped; /* why a member failed last */
-    const char *notices;     /* the path of that file, in a member of `up`; else NULL */
+    struct mk_fault failed;           /* why the node ended by itself */
+    struct mk_fault stopped;          /* why a member failed last */
+    const char *notices;              /* the path of that file, in a member of `up`; else NULL */
     struct running run;
     struct node_tickets tickets;
     uint64_t renew_s[MK_WALLET_MAX]; /* when to ask the issuer of each ticket again */
@@ -172,7 +172,7 @@ static void node_run_until_stopped(struct node_process *r)
         if (r->switches)
             return;
         node_warn_of_local_network(r);
-        if (r->renew_tickets)
+        if (r->options.renew_tickets)
             node_renew_tickets(r);
         node_serve_society(r);
     }
@@ -200,7 +200,7 @@ static int node_set_reach(struct node_process *r, struct mk_fault *fault)
     int rv = f->proxy.p != NULL ? mk_loop_set_proxy(r->loop, f->proxy.p, fault) : 0;
 
     mk_network_allow_origins(mk_node_network(r->node),
-                             origins_load(r->config, &r->origins, &r->arena));
+                             origins_load(r->config, &r->options.origins, &r->arena));
     if (rv == 0 && f->n_addresses > 1)
         rv = mk_network_advertise(mk_node_network(r->node), f->addresses, f->n_addresses, fault);
     if (rv == 0 && f->relay != NULL)
@@ -372,8 +372,8 @@ static int node_open_all(struct node_process *r, struct mk_fault *fault)
                               .file = &r->file,
                               .key = &r->key,
                               .tickets = &r->tickets,
-                              .found = r->found,
-                              .join = r->join,
+                              .found = r->options.found,
+                              .join = true,
                               .agree_command = target_fill(NODE_AGREE, dir),
                               .page_agree_command = target_fill(
                                   NODE_AGREE, realpath(dir, absolute) != NULL ? absolute : dir),
@@ -422,7 +422,7 @@ static int node_run(struct node_process *r)
                                     &fault);
     if (rv == 0)
         rv = node_open_all(r, &fault);
-    if (rv == MK_ECORRUPT && r->set_aside)
+    if (rv == MK_ECORRUPT && r->options.set_aside)
         rv = node_reopen(r, &fault);
     if (rv == 0) {
         project_prune(r->config);
@@ -448,7 +448,7 @@ static int node_run(struct node_process *r)
         return complain_from(STATUS_CHECK, &r->failed, "%s", r->failed.text);
     if (rv == 0)
         return STATUS_DONE;
-    if (rv == MK_ECORRUPT && !r->set_aside && !node_has_lost_only_copy(r))
+    if (rv == MK_ECORRUPT && !r->options.set_aside && !node_has_lost_only_copy(r))
         return complain_for(
             rv, &fault,
             "%s\nif the other members are a healthy majority, start this one once with "
@@ -459,68 +459,23 @@ static int node_run(struct node_process *r)
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
-static void node_parse(struct node_process *r, int argc, char **argv)
+int node_process_run(const struct node_process_options *o)
 {
-    const char *format = "text";
-    bool rule_output = false;
-    const struct cli_option options[] = {
-        {"found", 'f', NULL, "Start new committees; use this once, on every initial member",
-         .given = &r->found},
-        {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
-         .given = &r->join},
-        ORIGIN_OPTION(&r->origins, "Also let"),
-        {"http", 'H', "[HOST:]PORT", "Serve metrics and pages here, overriding the file's `http`",
-         .text = &r->http},
-        {"log", 'l', "FORMAT", "Log as text (default) or as json, one object per line",
-         .text = &format},
-        {"set-aside", 'a', NULL,
-         "If the log is damaged, move it away and refill it from the other members; safe only "
-         "while a majority of each committee is healthy",
-         .given = &r->set_aside},
-        {"renew-tickets", 0, NULL,
-         "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
-         "its lifetime",
-         .given = &r->renew_tickets},
-        {"rule-output", 0, NULL, "Log what WebAssembly rules print, and record notices, for `up`",
-         .given = &rule_output, .hidden = true},
-        {0},
-    };
-    const struct syntax syntax = {
-        .usage = "CONFIG",
-        .options = options,
-        .least = 1,
-        .most = 1,
-    };
-    struct words w;
-
-    parse_command(&w, &syntax, argc, argv);
-    if (rule_output)
-        rule_output_log();
-    r->config = file_in_folder(w.v[0], "node.toml");
-    if (rule_output)
-        r->notices = mk_files_beside(&r->arena, r->config, MK_STR(NOTICES_FILE));
-    if (target_kind_of(r->config) == TARGET_UNKNOWN)
-        wrong_usage("%s has no node.toml; `coalition host configure` writes one", r->config);
-    r->log_json = strcmp(format, "json") == 0;
-    if (!r->log_json && strcmp(format, "text") != 0)
-        wrong_usage("--log is \"%s\"; it must be text or json", format);
-}
-
-int cmd_node(int argc, char **argv)
-{
-    struct node_process r = {0};
+    struct node_process r = {.options = *o, .config = o->config};
     struct mk_fault fault = {{0}};
     int rv;
 
-    node_parse(&r, argc, argv);
-    node_log_open(r.log_json);
+    if (o->under_up) {
+        rule_output_log();
+        r.notices = mk_files_beside(&r.arena, r.config, MK_STR(NOTICES_FILE));
+    }
     mk_os_raise_file_limit(); /* a shell's usual 1,024 are fewer than MK_NET_LINKS_MAX */
     if (load_node(&r.file, r.config, &fault) != 0)
         return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     print_warnings(&r.file.warnings);
     node_guard_override(&r.file.rules);
-    if (r.http != NULL)
-        r.file.http = mk_str_of(r.http);
+    if (o->http != NULL)
+        r.file.http = mk_str_of(o->http);
     rv = node_run(&r);
     signer_node_keys_free(r.sealing);
     if (r.switches && !r.stop && rv == STATUS_DONE)

@@ -1,2 +1,0 @@
-/* lattices.h - the name under which earlier releases installed span/lattices.h. */
-#include "span/lattices.h"

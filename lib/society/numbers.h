@@ -1,2 +1,0 @@
-/* numbers.h - the name under which earlier releases installed kit/numbers.h. */
-#include "kit/numbers.h"

@@ -1,0 +1,1 @@
+"""Runs the organisms that nodes of earlier releases have stored."""
