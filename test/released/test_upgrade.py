@@ -35,7 +35,8 @@ def roll(up, load, old, new):
         with load:
             load.more(2)
         must(PROGRAM, 'committee', up.file, '-c', 'atlas', '--check', '--key', up.key, '--timeout', '60')
-    until(lambda: levels(up) == [level] * MEMBERS, 'the mixed committee to keep its protocol')
+    shared = max(oldest for oldest, _ in protocols(up))
+    until(lambda: len(now := levels(up)) == MEMBERS and max(now) == shared, 'the mixed committee to be at the level that both know')
     with load:
         replace(up, last, new)
         until(lambda: levels(up) == [newest for _, newest in protocols(up)] != [], 'the newest protocol')
