@@ -13,8 +13,8 @@ def verify(proof, trust, fingerprint):
     (s.team.folder / 'proof').write_bytes(proof)
     (s.team.folder / 'trust').write_bytes(trust)
     ran = run('check', 'proof', 'proof', '--trust', 'trust', '--expect', fingerprint, '--json', cwd=s.team.folder)
-    if b'coalition.trust.v1' not in trust[:40]:  # nothing shows that it was meant as a trust file
-        assert ran.status == 2, ran
+    if ran.status == 2:  # nothing shows that it was meant as a trust file
+        assert b'coalition.trust.v1' not in trust[:40], ran
         return {'valid': False, 'reason': ran.err}
     verdict = json.loads(ran.out)
     assert ran.status == (0 if verdict['valid'] else 1), ran

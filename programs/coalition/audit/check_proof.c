@@ -12,6 +12,7 @@
 #include "verifier/verifier.h"
 
 #include <internal/pin.h>
+#include <internal/utf16.h>
 #include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
@@ -460,14 +461,19 @@ static int proof_of_result(const struct proof_input *in, json_t *result)
     return status;
 }
 
-/** A pipe can be read only once, so it is left to the reader of the other kinds of FILE. */
-static bool proof_load_trust_file(struct mk_bytes *ret, const char *path, struct mk_arena *arena)
+/** Was FILE meant as a trust file? The verifier also explains one that was saved as UTF-16, or
+ * given as PROOF. A pipe can be read only once, so it is left to the reader of the other kinds. */
+static bool proof_load_trust_file(struct mk_bytes *ret, const struct proof_input *in,
+                                  struct mk_bytes proof, struct mk_arena *arena)
 {
     struct mk_fault unused;
     struct stat st;
 
-    return stat(path, &st) == 0 && S_ISREG(st.st_mode) && strcmp(path, "-") != 0 &&
-           load_kept(arena, path, ret, &unused) == 0 && verifier_is_trust_file(*ret);
+    if (stat(in->trust, &st) != 0 || !S_ISREG(st.st_mode) || strcmp(in->trust, "-") == 0 ||
+        load_kept(arena, in->trust, ret, &unused) != 0)
+        return false;
+    return verifier_is_trust_file(*ret) ||
+           (in->reach.expect != NULL && (mk_has_utf16_mark(*ret) || verifier_is_trust_file(proof)));
 }
 
 static int proof_by_trust_file(const struct proof_input *in, struct mk_bytes proof,
@@ -513,7 +519,7 @@ int check_proof(int argc, char **argv)
     proof_parse(&in, argc, argv);
     rv = load_kept(&arena, in.words.v[0], &proof, &fault);
     result = rv == 0 ? door_parse(proof) : NULL;
-    if (proof_load_trust_file(&trust, in.trust, &arena))
+    if (proof_load_trust_file(&trust, &in, proof, &arena))
         status = rv == 0 ? proof_by_trust_file(&in, proof, trust) : complain_of(rv, &fault);
     else if (json_is_object(result))
         status = proof_of_result(&in, result);
