@@ -112,7 +112,7 @@ class Committee(Servers):
         """What member i says of its first component; empty if it does not answer."""
         out = subprocess.run([self.bench.coalition, 'status', '--node', self.addresses[i], '--json'],
                              capture_output=True, text=True, timeout=30).stdout
-        nodes = json.loads(out)['nodes'] if out else []
+        nodes = json.loads(out).get('nodes', [])
         return next((component for node in nodes for component in node.get('components', [])), {})
 
     def leader(self) -> int:
@@ -148,9 +148,9 @@ class Up(Servers):
         self.processes.append(p)
         for line in p.stdout or []:
             self.ready = json.loads(line)
-            if self.ready['event'] == 'started':
+            if self.ready.get('event') == 'started':
                 self.member_pids.append(self.ready['pid'])
-            elif self.ready['event'] == 'ready':
+            elif self.ready.get('event') == 'ready':
                 return
         raise RuntimeError(f'coalition up ended with {p.wait()}')
 

@@ -134,10 +134,8 @@ class Demo:
             return
         self.step("run the integrator's quickstart, compiled against the public headers")
         site = os.path.join(self.folder, "integrator-site")
-        ask("handshake", self.dir, "-o", site)
-        with open(os.path.join(site, "ethereum.superchain.json"), encoding="utf-8") as file:
-            pin = json.load(file)["client_fingerprint"]
-        for wrong, why in (self.frozen["coalition_id"], "covers no keys, so"), ("0" * 64, "not the expected one"), ("", "64 hex"):
+        pin = ask("handshake", self.dir, "-o", site)["pin"]
+        for wrong, why in (self.frozen["coalition_id"], "covers no keys, so"), ("0" * 64, "does not have the expected pin"), ("", "64 hex"):
             p = subprocess.run([self.integrator, site, wrong], capture_output=True, text=True, timeout=60)
             self.expect(p.returncode == 1 and why in p.stderr, f"the integrator did not refuse the pin {wrong!r}: {p.stderr.strip()}")
         p = subprocess.run([self.integrator, site, pin], capture_output=True, text=True, timeout=60)

@@ -16,6 +16,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
 from demo_bed import perform, tell
 from evm_bed import ETHER
 from live_bed import ROOT, ask, run
+from program import results
 from service_bed import Running, put_on_raft
 from tap import free_ports, until
 from trial import PATIENCE, SlotLost, Trial, fresh_address, retried
@@ -103,7 +104,7 @@ class Story:
         tell('The other leg is lost, and `intents legs` says why.')
         status, out, err = self.run('intents', 'legs', self.up.file, '--intent', self.intent, '--json', *WAIT)
         tell(out)
-        states = {leg['lattice']: leg['state'] for leg in map(json.loads, out.splitlines())}
+        states = {leg['lattice']: leg['state'] for leg in results(out)}
         assert status == 1 and states == {'base.mainnet': 'landed', 'ethereum.mainnet': 'lost'}, (out, err)
         tell('A leg that is signed for the wrong chain is refused at once:')
         status, _, err = self.run('intents', 'publish', self.up.file, '--account', self.account, '--leg', f'ethereum.mainnet={self.leg}')

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """agent.py - an agent that binds a coalition, observes it, and acts.
 
-  PYTHONPATH=python examples/agent.py site --expect CLIENT_FINGERPRINT
+  PYTHONPATH=python examples/agent.py site --expect PIN
 
 It is an integrator: a fresh identity for each run, bound into nothing, and the five steps
 that each agent goes through. `coalition up` (first-coalition.md) gives it something to
-bind; `coalition handshake demo-run -o site` writes the handshake and prints its client fingerprint.
+bind; `coalition handshake demo-run -o site` writes the handshake and prints its pin.
 """
 from __future__ import annotations
 
@@ -44,17 +44,17 @@ def price_of(tick: dict[str, Any]) -> float:
 def main() -> int:
     arguments = argparse.ArgumentParser(description=__doc__.split('\n')[0])
     arguments.add_argument('file', help='the coalition file: addresses, and what it is')
-    arguments.add_argument('--expect', help='the client fingerprint, which covers the keys of hosts and operators')
+    arguments.add_argument('--expect', help='the pin, which covers the keys of hosts and operators')
     arguments.add_argument('--role', default='oracle', help='of the organism it follows')
     arguments.add_argument('--pair', default='EUR/USD')
     arguments.add_argument('--ticks', type=int, default=0, help='end after so many (0: never)')
     arguments.add_argument('--step', type=float, default=0.0005)
     given = arguments.parse_args()
 
-    # 1. Which coalition this is, is decided before anybody is asked: the client fingerprint
+    # 1. Which coalition this is, is decided before anybody is asked: the pin
     #    is an input of the agent's, the file only brings addresses. Without one, the file is believed.
     expect = given.expect
-    print(f'coalition {expect or fingerprint(given.file)}' + ('' if expect else ' (as the file says)'), flush=True)
+    print(f'coalition {fingerprint(given.file)}' + ('' if expect else ' (as the file says)'), flush=True)
 
     # 2. One network handle, with a fresh identity. Tickets, if it writes, are shown by it:
     #    Agent(tickets=[open('ticket', 'rb').read()]).

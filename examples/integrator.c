@@ -1,8 +1,8 @@
 /* integrator.c - an agent that binds a coalition through its handshake: it checks the
- * client fingerprint, and uses the five modules, the ticket issuer and a price feed. Nothing that
+ * pin, and uses the five modules, the ticket issuer and a price feed. Nothing that
  * it prints is believed because a server said so: all of it is covered by certificates.
  *
- *     integrator site CLIENT_FINGERPRINT
+ *     integrator site PIN
  *
  * `coalition handshake` writes that folder and prints that fingerprint. Get the fingerprint from
  * the operator by another route than the folder. */
@@ -153,7 +153,7 @@ int main(int argc, char **argv)
     uint8_t seed[32];
 
     if (argc != 3) {
-        fputs("usage: integrator HANDSHAKE CLIENT_FINGERPRINT\n", stderr);
+        fputs("usage: integrator HANDSHAKE PIN\n", stderr);
         return 2;
     }
 

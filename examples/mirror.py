@@ -85,7 +85,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description='Mirrors an organism into SQLite.')
     for name in 'handshake', 'role', 'key', 'database':
         parser.add_argument(name)
-    parser.add_argument('--expect', metavar='FINGERPRINT', help="the handshake's client fingerprint")
+    parser.add_argument('--expect', metavar='PIN', help="the handshake's pin")
     parser.add_argument('--follow', action='store_true', help='keep running; otherwise it ends once the mirror is proven complete')
     options = parser.parse_args()
     with closing(sqlite3.connect(options.database)) as db, Agent(key=read_key(options.key)) as agent:

@@ -111,7 +111,7 @@ class History:
 def judge(program, path):
     p = subprocess.run([program, 'check', 'history', path, '--model', 'kv', '--timeout', '60',
                         '--json'], capture_output=True, text=True, timeout=2 * PATIENCE)
-    assert p.stdout, p.stderr
+    assert 'verdict' in p.stdout, p.stderr
     return p.returncode, json.loads(p.stdout)
 
 

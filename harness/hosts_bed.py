@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from program import PROGRAM, run
+from program import PROGRAM, results, run
 from tap import PATIENCE, free_ports, play, until
 
 MAP = 'schema_version = 1\nkind = "organism"\nname = "notes"\nsurface = [{ kind = "map", name = "notes", layout = "str>str" }]\n'
@@ -25,7 +25,7 @@ def must(*words: object) -> str:
 
 def ask(*words: object) -> Any:
     done = run(*words, '--json')
-    assert done.out, (words, done)
+    assert results(done.out), (words, done)
     return json.loads(done.out)
 
 

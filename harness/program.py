@@ -56,6 +56,11 @@ def run(*args: object, cwd: Where | None = None, timeout: float = 2 * PATIENCE, 
     return Ran(p.returncode, p.stdout.decode(), p.stderr.decode())
 
 
+def results(out: str) -> list[Any]:
+    """The objects that a command has printed with --json, without a last one that is only its error."""
+    return [o for o in map(json.loads, out.splitlines()) if list(o) != ['error']]
+
+
 def atlas_on_raft(folder: Where) -> str:
     """A copy of FILE with trust = "all", below that folder. Raft costs less CPU time than Simplex."""
     copy = Path(folder, 'example', os.path.basename(FILE))
@@ -107,6 +112,8 @@ class Up:
         assert self.process.stdout
         for line in self.process.stdout:
             event = json.loads(line)
+            if 'event' not in event:  # the error with which it ends, which said() has too
+                continue
             with self.changed:
                 self.events.append(event)
                 if event['event'] == 'started':

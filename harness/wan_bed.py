@@ -21,7 +21,7 @@ CHOICES = {'trust': 'all', 'public': 'write'}
 def component_status(wan: Wan, program: str, host: str, contact: str) -> dict[str, Any]:
     """What a node says of its first component, asked on its own host; empty if it does not answer."""
     out = wan.run(host, program, 'status', '--node', contact, '--json', '--timeout', 5).out
-    nodes = json.loads(out)['nodes'] if out else [{}]
+    nodes = json.loads(out or '{}').get('nodes', [{}])
     return dict((nodes[0].get('components') or [{}])[0])
 
 

@@ -79,7 +79,7 @@ export class Client {
       throw new CoalitionError('invalid', '`trust` pins nothing, and only explains a handshake that `expect` refuses; give `expect` too');
     }
     if (expect !== undefined && (typeof expect !== 'string' || expect === '')) {
-      throw new CoalitionError('invalid', '`expect` must be the client fingerprint, which the handshake states as `client_fingerprint`');
+      throw new CoalitionError('invalid', '`expect` must be the pin that the operator gives you, as 64 hex digits');
     }
     const [handshake, module, key] = await Promise.all([
       loadHandshake(platform, options.handshake), loadModule(platform, options.wasm), Key.open(options.key, platform.keys)]);
@@ -293,8 +293,7 @@ export class Client {
     const {id, result, error} = await this.#send(request, options);
     const {value, deployment, ...vouching} = result ?? error;
     if (call.isCommand && !error) this.#key.noteWrite();
-    // Released programs expect that a query's answer is never `verified`.
-    if (!error) return noteAnswer({value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching}, deployment);
+    if (!error) return noteAnswer({value: fromJson(call.answer, value), ...vouching}, deployment);
     const failure = this.#error(error);
     if (error.retry) {
       /** @type {Promise<CallAnswer> | undefined} */

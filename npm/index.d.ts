@@ -17,9 +17,9 @@ export interface Timeout {
 export interface ConnectOptions extends Timeout {
   /** The URL of the handshake's folder or its `.json` file, or that file's text. In Node, also a path. */
   handshake: string | URL | { text: string };
-  /** The handshake's client fingerprint, or its trust fingerprint, which does not cover the calls. A handshake that has another is refused. */
+  /** The handshake's pin, which its operator announces. A handshake that has another is refused. */
   expect?: string;
-  /** The handshake's trust fingerprint. If `expect` refuses a handshake that has this one, the error's cause is `outdated`. */
+  /** The trust fingerprint, which `coalition trust export` prints. If `expect` refuses a handshake that has this one, the error's cause is `outdated`. */
   trust?: string;
   /** 32 secret bytes, their hex digits, or the text of a key file. The default is the visitor's key from IndexedDB, and in Node a new key. */
   key?: Uint8Array | string;
@@ -35,8 +35,7 @@ export interface Call { kind: 'command' | 'query'; name: string; about?: string;
 export interface Surface { kind: string; name: string; about?: string; key?: string; value: string }
 export interface Organism { role: string; about?: string; calls: Call[]; surfaces: Surface[] }
 
-/** `verified` is true only for a command's certified answer. Use `certified`, which covers queries too. */
-export interface Answer<V = Value> { value: V; verified: boolean }
+export interface Answer<V = Value> { value: V }
 /** Who vouches for the answer to a query. All but `certified` mean one member, and say why. */
 export type Vouched = 'certified' | 'trusted' | 'one_member' | 'not_deterministic';
 export interface CallAnswer<V = Value> extends Answer<V> {
@@ -124,7 +123,8 @@ export interface HistoryRecord {
   appliedMs: bigint;
   deployment: string;
   changes: PastChange[];
-  /** Who vouches for the fields below: the committee, or the host. With `none` they are absent. */
+  export interface Answer<V = Value> { value: V }
+/** Who vouches for the fields below: the committee, or the host. With `none` they are absent. */
   origin: 'certified' | 'trusted' | 'none';
   sender?: string;
   commandId?: string;

@@ -19,7 +19,7 @@ int mkf_chronicle_open(struct mkf_agent *a, struct mkf_chronicle **ret, const ch
     int rv = mkf_file_open(&c->file, path, expect, err);
 
     c->agent = a;
-    if (rv == 0 && n > 0 && coa_file_pins_keys(&c->file, expect))
+    if (rv == 0 && n > 0 && expect != NULL)
         rv = coa_pin_check_chronicle_record(&c->file, mkf_fault(err));
     if (rv == 0)
         rv = chronicle_trust_open(&c->trust, &c->file, MK_BYTES(mk_arena_copy(arena, record, n), n),

@@ -145,9 +145,9 @@ MKF int mkf_atlas_set_operator(struct mk_bond *b, const uint8_t seed[32],
 MKF int mkf_atlas_directory_check(const char *json, size_t n, const char *path,
                                   struct mkf_bytes *ret, char *err);
 /** A ticket for the agent from the running issuer of the coalition file at path. */
-MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
-                           const char *component, const char *scope, uint64_t life_s,
-                           uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *component,
+                           const char *scope, uint64_t life_s, uint32_t timeout_ms,
+                           struct mkf_bytes *ret, char *err);
 
 /* --- the Compute module (compute.c); the agent's key signs ------------------------------------ */
 
@@ -193,7 +193,7 @@ MKF void mkf_zipnet_status(struct mkf_zipnet *z, struct mkf_bytes *ret);
 /* --- bonds ---------------------------------------------------------------------------------- */
 
 /** By what a file (coa_file_open) says of the component (coa_file_component). Hints of
- * the file are taken. expect: the fingerprint that the file must have, or NULL. */
+ * the file are taken. expect: the pin that the file must have, or NULL. */
 MKF int mkf_bind_file(struct mkf_agent *a, struct mk_bond **ret, const char *path,
                       const char *component, const char *expect, char *err);
 /** The same; a deployment of another content hash than pin (NULL: any) is refused. */
@@ -222,9 +222,6 @@ MKF void mkf_bond_trace_end(struct mkf_agent *a, struct mk_bond *b, uint32_t tim
                             struct mkf_bytes *ret);
 /** The fingerprint of a coalition file, or the organism id of an organism file. */
 MKF int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err);
-/** Checks a pin as mkf_bind_file() does. On success err has a warning for the user if that pin
- * covers no keys, and is empty otherwise. */
-MKF int mkf_file_expect(const char *path, const char *expect, char *err);
 /** Is it the layout of one type? MK_EMALFORMED. */
 MKF int mkf_layout_check(const char *layout, char *err);
 

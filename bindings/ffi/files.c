@@ -11,6 +11,7 @@
 #include <coalition/report.h>
 #include <coalition/service.h>
 #include <internal/calls.h>
+#include <internal/cleanup.h>
 #include <internal/growth.h>
 #include <mosaik/health.h>
 #include <mosaik/proof.h>
@@ -75,41 +76,15 @@ int mkf_layout_check(const char *layout, char *err)
 
 /* --- binding ------------------------------------------------------------------------------ */
 
-static int files_expect(const struct coa_coalition_file *f, const char *path, const char *expect,
-                        char *err)
-{
-    struct mk_id expected;
-    int rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
-
-    if (rv == 0 && coa_file_expect(f, mk_str_of(MK_HEX(&expected)), path, NULL) != 0)
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "%s is the file of another %s, or has other keys or calls; " COA_PIN_ADVICE,
-                      path, f->alone != NULL ? "organism" : "coalition");
-    return rv;
-}
-
 int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err)
 {
-    int rv = coa_file_open(ret, path, files_disk(), mkf_fault(err));
+    struct mk_id pin;
 
-    return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
-}
-
-int mkf_file_expect(const char *path, const char *expect, char *err)
-{
-    struct coa_coalition_file f;
-    struct mk_id expected;
-    int rv = mkf_file_open(&f, path, expect, err);
-
-    if (rv == 0)
-        rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
-    if (rv == 0) {
-        const char *warning = coa_file_pin_warning(&f, MK_HEX(&expected));
-
-        mk_fault(mkf_fault(err), 0, "%s", warning != NULL ? warning : "");
-    }
-    coa_coalition_file_done(&f);
-    return rv;
+    MK_TRY(coa_file_open(ret, path, files_disk(), mkf_fault(err)));
+    if (expect == NULL)
+        return 0;
+    MK_TRY(mkf_parse_id(&pin, "the expected pin", expect, err));
+    return coa_file_expect(ret, mk_str_of(MK_HEX(&pin)), path, mkf_fault(err));
 }
 
 #define FILES_FETCH_MS 5000u
@@ -199,7 +174,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     return rv;
 }
 
-/* The trust fingerprint covers a committee only beside its config. With a config that is fetched
+/* A pin covers a committee only beside its config. With a config that is fetched
  * later, whoever wrote the file could choose the keys. */
 static int files_check_covered(const struct coa_coalition_file *f, const char *component, char *err)
 {
@@ -209,11 +184,10 @@ static int files_check_covered(const struct coa_coalition_file *f, const char *c
 
     if (rv == 0 && !c.reference.has_version0 &&
         (c.reference.n_addresses > 0 || !c.reference.operator_.some))
-        rv = mk_fault(
-            mkf_fault(err), MK_EIDENTITY,
-            "the expected fingerprint does not cover the committee of %.*s; bind it through "
-            "its own handshake",
-            (int)c.reference.label.n, c.reference.label.p);
+        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
+                      "the expected pin does not cover the committee of %.*s; bind it through "
+                      "its own handshake",
+                      (int)c.reference.label.n, c.reference.label.p);
     mk_arena_done(&arena);
     return rv;
 }
@@ -229,7 +203,7 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
 {
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
-    const bool pins_keys = rv == 0 && coa_file_pins_keys(&f, expect);
+    const bool pins_keys = rv == 0 && expect != NULL;
 
     if (pins_keys)
         rv = files_check_covered(&f, component, err);

@@ -14,7 +14,7 @@ int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char 
 
     if (rv == 0)
         rv = coa_file_component(&c, &file, component, &file.arena, mkf_fault(err));
-    if (rv == 0 && c.organism != NULL && coa_file_pins_keys(&file, expect))
+    if (rv == 0 && c.organism != NULL && expect != NULL)
         rv = coa_pin_check_config(&c, mkf_fault(err));
     if (rv == 0)
         rv = signer_client_open(ret, a->loop, a->net, c.organism, mkf_fault(err));

@@ -29,21 +29,16 @@ static int tickets_address(struct mkf_agent *a, struct mk_ticket_request *io,
     return rv;
 }
 
-int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
-                       const char *component, const char *scope, uint64_t life_s,
-                       uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *component,
+                       const char *scope, uint64_t life_s, uint32_t timeout_ms,
+                       struct mkf_bytes *ret, char *err)
 {
     struct mk_ticket_request r = {.life_s = life_s};
     struct coa_coalition_file file;
     struct mk_claims c = {0};
     struct mk_buf ticket = {0}; /* not a->lent, which other threads may use during the wait */
-    int rv = mkf_file_open(&file, path, expect, err);
+    int rv = mkf_open_file(&file, path, err);
 
-    if (rv == 0 && coa_file_pins_keys(&file, expect))
-        rv = mk_fault(
-            mkf_fault(err), MK_EIDENTITY,
-            "the expected fingerprint does not cover ticket issuers; get the file from its "
-            "operator, and pass the coalition's own fingerprint");
     if (rv == 0)
         rv = mk_scope_parse(&c, mk_str_of(scope), mkf_fault(err));
     r.read = c.read;

@@ -36,11 +36,10 @@ static const struct coa_organism_file *zipnet_find(struct mkf_zipnet *z, const c
         rv = mk_fault(mkf_fault(err), MK_EINVALID,
                       "the component's `config` must be a file of type %s", type);
     if (rv == 0 && z->pins_keys && !c.reference.has_version0)
-        rv = mk_fault(
-            mkf_fault(err), MK_EINVALID,
-            "the expected fingerprint does not cover a %s config without a committee; use a "
-            "handshake that states it",
-            type);
+        rv = mk_fault(mkf_fault(err), MK_EINVALID,
+                      "the expected pin does not cover a %s config without a committee; use a "
+                      "handshake that states it",
+                      type);
     return rv == 0 ? c.organism : NULL;
 }
 
@@ -51,7 +50,7 @@ int mkf_zipnet_open(struct mkf_agent *a, struct mk_bond *b, struct mkf_zipnet **
     int rv = mkf_file_open(&z->file, path, expect, err);
     const struct coa_organism_file *f;
 
-    z->pins_keys = rv == 0 && coa_file_pins_keys(&z->file, expect);
+    z->pins_keys = expect != NULL;
     f = rv == 0 ? zipnet_find(z, component, "zipnet", err) : NULL;
     z->agent = a;
     if (f != NULL) {

@@ -123,17 +123,17 @@ static int connect_check_pin(const struct coa_coalition_file *f, const json_t *j
     struct coa_pins own;
 
     if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
-        return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
+        return mk_fault(reterr, MK_EINVALID, "expect: a pin has 64 hex digits");
     if (web_has(json, "trust") && mk_unhex(trusted.b, sizeof trusted.b, trust.p, trust.n) != 0)
         return mk_fault(reterr, MK_EINVALID, "trust: a fingerprint has 64 hex digits");
-    if (coa_file_take_pin(f, &expected) >= COA_PIN_TRUST)
+    if (coa_file_take_pin(f, &expected) != COA_PIN_NONE)
         return 0;
     /* It is refused all the same, since a forger can keep the hosts and change the calls. */
     if (coa_file_pins(f, &own) && mk_id_eq(&own.trust, &trusted))
         return mk_fault_for(reterr, MK_EIDENTITY, MK_CAUSE_OUTDATED,
                             "the handshake has the expected hosts, but other calls or layouts than "
                             "`expect` covers, as it does after an upgrade; reload the page, or "
-                            "expect the new client fingerprint");
+                            "expect the new pin");
     for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
         if (f->organisms[i].unreadable.p != NULL && f->organisms[i].organism == NULL)
             return mk_fault(reterr, MK_EIDENTITY,
@@ -142,9 +142,7 @@ static int connect_check_pin(const struct coa_coalition_file *f, const json_t *j
                             "the organism that you call",
                             f->config.organisms.v[i].role.p);
     }
-    return mk_fault(reterr, MK_EIDENTITY,
-                    "`expect` is neither this handshake's client fingerprint nor its trust "
-                    "fingerprint; " COA_PIN_ADVICE);
+    return coa_file_refuse_pin(f, &expected, "the handshake", reterr);
 }
 
 static int connect_start(struct browser_request *r, const json_t *json)

@@ -412,6 +412,7 @@ static int erasing_report(struct erasing *x, int status)
         json_object_del(finding, "tool");
         json_object_del(finding, "arguments");
     }
+    t->reports = true;
     if (t->json && status == 0)
         web_print(t, json_pack("{s:O,s:I,s:I,s:I,s:o}", "found", x->findings, "erased",
                                (json_int_t)x->erased, "remaining", (json_int_t)x->denied,

@@ -12,7 +12,6 @@
 #include <internal/cause.h>
 
 #include <string.h>
-#include <unistd.h>
 
 #define REFUSALS_SHOWN 50u
 #define GROUP_BATCHES 64u         /* whose hashes are sent with each of them */
@@ -264,8 +263,7 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
     import_knowledge_init(&r->known, &r->backlog, r->plan.update);
     reading.ids = r->known.wanted;
     r->session.if_away = "and an import is never queued; run it again when they are back";
-    if (isatty(STDERR_FILENO)) /* a script outlasts a host's restart, as in earlier releases */
-        import_session_limit_patience(&r->session);
+    import_session_limit_patience(&r->session);
     status = import_read(&r->session, io, &reading);
     r->session.patience_ms = 0;
     if (status == 0 && r->plan.update && !io->takes_revisions)

@@ -1,8 +1,6 @@
 /* omitted.c - see omitted.h. */
 #include "import/omitted.h"
 
-#include <unistd.h>
-
 static void omitted_add_files(json_t *files, struct board_attachments list)
 {
     for (size_t i = 0; i < list.n; i++)
@@ -73,9 +71,7 @@ void import_omitted_explain(struct coa_tool *t, const json_t *omitted, bool from
                       "The export names %zu attachment%s without the contents. `coalition agent do "
                       "%s fetch ID` gets one.",
                       files, files == 1 ? "" : "s", coa_tool_word(t, "HOME", 0));
-    /* A script that exports a whole board hears nothing, so that cron sends no mail. */
-    if (tasks + texts + files > 0 || !exact || isatty(STDERR_FILENO))
-        coa_tool_note(t, "An export has no messages (public or private), shared notes, "
-                         "reservations or proofs. `coalition backup` on a host saves the society's "
-                         "whole state.");
+    coa_tool_note(t, "An export has no messages (public or private), shared notes, "
+                     "reservations or proofs. `coalition backup` on a host saves the society's "
+                     "whole state.");
 }

@@ -8,7 +8,6 @@
 #include "web/json.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #define FETCH_MS 3000u
 
@@ -59,13 +58,11 @@ static void members_put_origin(json_t *io_row, const struct membership_list *l,
                           "key_consent", consents[x->details.handover]));
 }
 
-/* Only for a terminal, since scripts may match the piped lines. Lent from a. */
+/* Lent from a. */
 static const char *members_origin_text(const json_t *row, struct mk_arena *a)
 {
     struct mk_buf text = {0};
 
-    if (!isatty(STDOUT_FILENO))
-        return "";
     if (web_has(row, "owner") && !web_is(row, "sponsor", web_get_text(row, "owner")))
         mk_buf_printf(&text, "  owner: %s", web_get_text(row, "owner"));
     if (web_has(row, "invited_by") && !web_is(row, "owner", web_get_text(row, "invited_by")))
@@ -118,43 +115,15 @@ static json_t *members_record(const struct membership_list *l, const struct memb
     return row;
 }
 
-/* Scripts may match these sentences, which earlier releases printed. */
-static void members_print_piped_trust(struct coa_tool *t, const struct mk_tolerance *x,
-                                      bool founder_hosts)
-{
-    if (x->rule != MK_TRUST_ALL)
-        coa_tool_print(t,
-                       "A certificate is the word of %zu of the %zu hosts (trust = \"majority\"). "
-                       "It takes %zu to forge one, and %zu to show two histories.",
-                       x->quorum, x->members, x->to_forge, x->to_fork);
-    else if (x->members > 1)
-        coa_tool_print(t, "A certificate is the word of any one host: each can forge or withhold "
-                          "anything. With three hosts none can forge alone.");
-    else if (!founder_hosts)
-        coa_tool_print(t, "You must trust the one voting host, which can forge or withhold "
-                          "anything. With three hosts (`society add-host`) none can forge alone.");
-    else
-        coa_tool_print(t, "A certificate is the founder's word alone: its host can forge or "
-                          "withhold anything. With three hosts (`society add-host`) none can "
-                          "forge alone.");
-}
-
-static void members_print_trust(struct coa_tool *t, const struct membership *m,
-                                const struct membership_hosts *hosts, const struct mk_tolerance *x)
+static void members_print_trust(struct coa_tool *t, const struct mk_tolerance *x)
 {
     const struct mk_tolerance shown = mk_tolerance_of(x->rule, mk_max(x->members, 1));
-    bool founder_hosts = hosts->n == 0;
     struct mk_buf text = {0};
 
-    for (size_t i = 0; i < hosts->n; i++)
-        founder_hosts |= mk_peer_eq(&hosts->v[i].peer, &m->charter->founder.peer);
     mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &shown, NULL);
     if (x->rule == MK_TRUST_ALL)
         mk_buf_put_str(&text, "With three hosts (`society add-host`) none can forge alone.\n");
-    if (isatty(STDOUT_FILENO))
-        coa_tool_print(t, "%.*s", (int)text.n - 1, mk_buf_text(&text));
-    else
-        members_print_piped_trust(t, x, founder_hosts);
+    coa_tool_print(t, "%.*s", (int)text.n - 1, mk_buf_text(&text));
     mk_buf_done(&text);
     coa_tool_print(t, "Admins invite and remove agents. Every host can read everything.");
 }
@@ -253,7 +222,7 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     }
     members_print(t, m, rows);
     society_print_availability(t, &availability);
-    members_print_trust(t, m, &hosts, &availability.tolerance);
+    members_print_trust(t, &availability.tolerance);
     society_put_motions(&motions, r, m->folder, NULL);
     society_put_approvals(&motions, r, m->folder, NULL, now_s);
     if (motions.n > 0)

@@ -30,7 +30,7 @@ class Auditor(contextlib.ExitStack):
         self.others = [f'--with={file}' for file in society.agent_files]
         site = society.home / 'site'
         ask('handshake', society.file, '-o', site)
-        pin = json.loads((site / 'handshake.json').read_text(encoding='utf-8'))['client_fingerprint']
+        pin = json.loads((site / 'handshake.json').read_text(encoding='utf-8'))['pin']
         self.door = self.enter_context(Door(site, '--expect', pin, *self.others))
 
     def call(self, tool, **arguments):

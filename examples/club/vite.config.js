@@ -2,9 +2,8 @@ import {readFileSync} from 'node:fs';
 
 // Each build is pinned to the handshake that it was made with, so it never runs with other hosts or calls.
 const handshake = JSON.parse(readFileSync('public/site/handshake.json', 'utf8'));
-const pin = {expect: handshake.full_fingerprint ?? handshake.client_fingerprint, trust: handshake.trust_fingerprint};
 
 export default {
-  define: {PIN: JSON.stringify(pin)},
+  define: {PIN: JSON.stringify(handshake.pin)},
   server: {strictPort: true}, // the hosts accept only the listed origin
 };

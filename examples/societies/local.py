@@ -57,7 +57,7 @@ def up(*args: object) -> Iterator[Path]:
         process = subprocess.Popen([PROGRAM, 'up', *map(str, args), '--dir', f'{folder}/up', '--http', '--json'],
                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
         try:
-            started = next((e for e in map(json.loads, process.stdout or []) if e['event'] == 'started'), None)
+            started = next((e for e in map(json.loads, process.stdout or []) if e.get('event') == 'started'), None)
             if started is None:
                 sys.exit(process.wait())
             print(f'Watch it at {started["http"]}/society', file=sys.stderr, flush=True)

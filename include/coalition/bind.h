@@ -17,12 +17,12 @@ extern "C" {
  * as the loader and coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr);
-/** Checks that a handshake has this client fingerprint (64 hex digits), which covers the keys of
- * its hosts and operators, but not those of ticket issuers. A full or trust fingerprint works too.
- * Call it right after coa_file_open(). MK_EINVALID: it is no fingerprint. MK_EIDENTITY: it is
- * another file's, or the plain one, which covers no keys. */
-MK_NODISCARD int coa_file_check_pin(const struct coa_coalition_file *f,
-                                    const char *client_fingerprint, struct mk_fault *reterr);
+/** Checks that a handshake has this pin (64 hex digits), which covers its calls and the keys of its
+ * hosts and operators, but not those of ticket issuers. A trust fingerprint works too, and covers
+ * no calls. Call it right after coa_file_open(). MK_EINVALID: it is no pin. MK_EIDENTITY: it is
+ * another file's, or the coalition's fingerprint, which covers no keys. */
+MK_NODISCARD int coa_file_check_pin(const struct coa_coalition_file *f, const char *pin,
+                                    struct mk_fault *reterr);
 /** If f is an organism file that states neither a committee nor an operator, replaces it with the
  * file that `coalition up` made from it in the working directory, which is then trusted. Any other
  * f is left unchanged. MK_EINVALID: there is no such directory; f is unchanged. path is used in the

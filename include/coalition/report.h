@@ -38,8 +38,8 @@ struct coa_handshake {
     size_t n_missing;
     struct coa_warnings warnings; /* about the file */
     struct mk_arena arena;        /* holds all of it */
-    /** The client fingerprint, if the file has one, and the full one, if that differs. */
-    struct mk_opt_id client_pin, full_pin;
+    /** What clients expect (coa_file_check_pin()); none if the file states no keys. */
+    struct mk_opt_id pin;
 };
 /** Reads a file of any of the three kinds through the loader. ret is given: coa_handshake_done().
  * The errors are those of the loader and of the file's parser. */

@@ -32,7 +32,7 @@ struct coa_tool;
  *     [--floor L]  [--days N | --seconds N]             may be left out; at most one of them
  *     (--key FILE | --signature HEX)                    exactly one of them
  *
- * Words come before options. Every command takes --help, and --json if it has `keys`. Unless it is
+ * Words come before options. Every command takes --help and --json. Unless it is
  * `offline` it takes --key, --ticket, --attest, --through and --timeout; its usage names one of
  * them only to demand or repeat it, and names [--max-age S] and [--trace] where they apply.
  * If its first word is COALITION, ORGANISM or FILE, it also takes --expect, which coa_tool_bond()
@@ -60,6 +60,9 @@ struct coa_tool {
     const struct coa_coalition_file *coalition;
     const struct coa_organism_file *organism; /* the component's own file, where it is at hand */
     struct mk_network *network; /* of the file that was opened last, also by coa_tool_coalition() */
+    /** Set it before printing a result after which the command ends, and may fail. With --json, an
+     * error then goes into that object, and not on a line of its own. */
+    bool reports;
 };
 /** A file for coa_tool_spawn(). */
 struct coa_tool_file {

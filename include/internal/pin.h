@@ -2,8 +2,8 @@
  *
  * A coalition's own fingerprint covers no keys, so anybody can run a committee with the same one.
  * The trust fingerprint adds the keys. The client fingerprint also adds the published calls, since
- * false ones would make a client sign another command than it means. The full fingerprint
- * adds the calls' defaults, which came later.
+ * false ones would make a client sign another command than it means. The full fingerprint adds the
+ * calls' defaults, and is what a handshake publishes as its `pin`. Users have stored all three.
  * Nothing here does I/O. */
 #ifndef INTERNAL_PIN_H
 #define INTERNAL_PIN_H
@@ -14,16 +14,6 @@ struct coa_coalition_file;
 struct coa_component;
 
 #define COA_TRUST_DOMAIN "coalition.trust.v1"
-/* Ends the refusal of a file whose fingerprint is not the expected one. */
-#define COA_PIN_ADVICE                                                                         \
-    "check that you expect the client fingerprint that the operator gave you; if you do, ask " \
-    "the operator for the handshake again"
-
-/* It does not show the file's own client fingerprint, since a forger would have chosen that. */
-#define COA_PIN_WARNING                                                                        \
-    "the expected fingerprint covers no keys, so a file with other hosts or operators has it " \
-    "too; ask the operator for the client fingerprint, which `coalition handshake` prints, "   \
-    "and expect that"
 
 #define COA_TRUST_FOUNDING_TABLE(F, S) \
     F(S, mk_id, content_hash)          \
@@ -55,8 +45,8 @@ struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f);
 
 struct coa_pins {
     struct mk_id trust;  /* what `coalition trust export` prints */
-    struct mk_id client; /* a handshake's `client_fingerprint`, if the file was read from it */
-    struct mk_id full;   /* its `full_fingerprint`; the same as `client` if no call has defaults */
+    struct mk_id client; /* the same as `full` if no call has defaults */
+    struct mk_id full;   /* a handshake's `pin`, if the file was read from it */
 };
 
 /** For a file of coa_file_open(). False: the file states no keys, or two different sets of keys
@@ -68,22 +58,19 @@ bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pi
 /** Which of a file's fingerprints a client expects. Each covers all that the one before does. */
 enum coa_pin {
     COA_PIN_NONE,
-    COA_PIN_PLAIN, /* coa_file_fingerprint(), which covers no keys */
     COA_PIN_TRUST,
     COA_PIN_CLIENT /* or full */
 };
 /** Every client checks its pin with this. After a client fingerprint, which covers the calls but
  * not their defaults, the file's calls refuse to send a default. */
 enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
-/** The same for a text. path is for the message. MK_EINVALID: it is not 64 hex digits.
- * MK_EIDENTITY: it is none of the file's fingerprints. */
-int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
-                    struct mk_fault *reterr);
-/** After coa_file_expect(): is `expect` one that covers keys? Keys that it does not cover must not
- * be believed then. NULL: nothing is expected. */
-bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect);
-/** COA_PIN_WARNING if `expect` is the file's plain fingerprint, else NULL. expect may be NULL. */
-const char *coa_file_pin_warning(const struct coa_coalition_file *f, const char *expect);
+/** Says why coa_file_take_pin() gave COA_PIN_NONE, and returns MK_EIDENTITY. `name` is the file's
+ * in the message. */
+int coa_file_refuse_pin(const struct coa_coalition_file *f, const struct mk_id *pin,
+                        const char *name, struct mk_fault *reterr);
+/** Both for a text. MK_EINVALID: it is not 64 hex digits. */
+[[nodiscard]] int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect,
+                                  const char *name, struct mk_fault *reterr);
 
 /* A pin covers the keys of each component's reference. A client that takes keys from elsewhere in
  * the file calls one of these first. MK_EIDENTITY: those keys could be forged. */

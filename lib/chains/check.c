@@ -297,6 +297,7 @@ int chains_command_check(struct coa_tool *t)
     json_t *file = NULL;
     int status;
 
+    t->reports = true;
     c->tool = t;
     c->folder = proofs ? NULL : path;
     status = check_read_json(c, &file, proofs ? path : "case.json");

@@ -127,6 +127,7 @@ static int check_merkle(struct coa_tool *t)
     const char *path;
     int worst = 0;
 
+    t->reports = true;
     for (unsigned i = 0; (path = coa_tool_word(t, "FILE", i)) != NULL; i++) {
         int status = check_merkle_file(t, path);
 
@@ -162,6 +163,7 @@ static int check_note(struct coa_tool *t)
     struct mk_bytes file;
     int rv, status = coa_tool_read(t, path, false, &file);
 
+    t->reports = true;
     if (status != 0)
         return status;
     rv = tlog_note_parse(&note, tlog_text_clean(file, &t->arena), &fault);

@@ -465,6 +465,7 @@ static int command_verify(struct coa_tool *t)
     struct coa_component atlas;
     int rv, status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
 
+    t->reports = true;
     if (status == 0)
         status = coa_tool_read(t, path, /* secret= */ false, &text);
     if (status != 0)

@@ -527,6 +527,7 @@ static int command_verify(struct coa_tool *t)
     const char *location;
     int rv, status = chronicle_tool_open(t, &log);
 
+    t->reports = true;
     if (status != 0)
         return status;
     for (w.kind = 0; w.kind < MK_COUNT(options); w.kind++) {

@@ -212,6 +212,7 @@ int compute_tool_send(struct coa_tool *t)
     if (status != 0)
         return status;
     paid = payee;
+    t->reports = true;
     rv = compute_tool_open_rail(&p, t);
     if (rv == 0)
         rv = coa_tool_has(t, "--unique") ? compute_transfer_send_unique(&p, &transfer, &paid)

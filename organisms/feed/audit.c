@@ -77,6 +77,7 @@ int feed_audit(struct coa_tool *t)
     struct mk_fault fault = {""};
     int status;
 
+    t->reports = true;
     if ((status = coa_tool_value(t, "--from", 0, &mk_u64_type, &a.from)) != 0 ||
         (status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &a.bond)) != 0)
         return status;

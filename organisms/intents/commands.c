@@ -386,6 +386,7 @@ static int commands_legs(struct coa_tool *t)
     unsigned counts[INTENTS_LOST + 1] = {0};
     int status = commands_locate(&x, &slots);
 
+    t->reports = true;
     if (status != 0)
         return status;
     for (size_t i = 0; i < slots.n; i++) {

@@ -220,6 +220,7 @@ int lattice_command_check(struct coa_tool *t)
     struct check c = {t};
     int status = lattice_tool_open(t, &c.files);
 
+    t->reports = true;
     if (status != 0)
         return status;
     check_all(&c);

@@ -180,6 +180,7 @@ int market_command_check(struct coa_tool *t)
 {
     int worst = 0;
 
+    t->reports = true;
     for (unsigned i = 0; coa_tool_word(t, "RECORD", i) != NULL; i++) {
         int status = records_check_file(t, coa_tool_word(t, "RECORD", i));
 

@@ -82,6 +82,7 @@ int price_oracle_check_frames(struct coa_tool *t)
     struct mk_bytes rest = {0}, line;
     int number = 0, refused = 0, status = check_frames_options(t, &capture);
 
+    t->reports = true;
     if (status == 0)
         status = check_read(t, &rest);
     while (status == 0 && check_next_line(&line, &rest, &number)) {
@@ -260,6 +261,7 @@ int price_oracle_check_ticks(struct coa_tool *t)
     json_t *root = NULL;
     int status = check_read(t, &text);
 
+    t->reports = true;
     if (status == 0)
         status = check_parse_cases(t, &root, text);
     if (status == 0)

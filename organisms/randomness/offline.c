@@ -68,6 +68,7 @@ int randomness_check_drand(struct coa_tool *t)
     const char *path;
     int refused = 0, status = offline_chain(t, &chain, &drand);
 
+    t->reports = true;
     for (unsigned i = 0; status == 0 && (path = coa_tool_word(t, "ROUNDS", i)) != NULL; i++) {
         const struct randomness_round *rounds = NULL;
         struct mk_fault fault;
@@ -105,6 +106,7 @@ int randomness_check_vrf(struct coa_tool *t)
     uint8_t beta[64] = {0};
     int status;
 
+    t->reports = true;
     if (web_unhex(&key, mk_str_of(coa_tool_word(t, "--key", 0)), &t->arena) != 0 ||
         key.n != sizeof(struct mk_peer))
         return coa_tool_misuse(t, "--key takes 64 hex digits");

@@ -74,6 +74,7 @@ int randomness_command_verify(struct coa_tool *t)
     uint64_t round = 0;
     int rv, status = coa_tool_value(t, "ROUND", 0, &mk_u64_type, &round);
 
+    t->reports = true;
     if (status == 0)
         status = coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "randomness", &bond);
     if (status != 0)

@@ -1,5 +1,5 @@
 /* complain.h - how a command reports a failure: a line on standard error, advice that follows the
- * failure's cause, and with --json=errors the same as data (docs/reference/cli.md). */
+ * failure's cause, and with --json the same as data (docs/reference/cli.md). */
 #ifndef PROGRAMS_COMPLAIN_H
 #define PROGRAMS_COMPLAIN_H
 
@@ -29,7 +29,7 @@ int complain_for(int err, const struct mk_fault *fault, const char *fmt, ...)
  * STATUS_DONE. */
 int complain_of(int err, const struct mk_fault *f);
 
-/** A check has failed, and its output says why. This gives --json=errors the cause. */
+/** A check has failed, and its output says why. This gives --json the cause. */
 void complain_in_output(int err, const struct mk_fault *fault);
 
 /** Complaints and warnings about files go to this function from now on, not to standard error. */
@@ -45,15 +45,20 @@ enum write_stage {
     WRITE_APPLIED,
 };
 void complain_at_stage(enum write_stage stage);
-/** Notes --json=errors. */
+/** Notes --json. */
 void complain_as_json(void);
-/** For a signal handler. Prints that line and, with --json=errors, an error whose command may have
+/** For a signal handler. Prints that line and, with --json, an error whose command may have
  * been applied. The line must need no escaping in JSON. */
 void complain_interrupted(const char *line);
 /** complain() with a cause. */
 int complain_because(enum status status, enum mk_cause cause, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/** Ends the command: prints its failure if --json=errors asks for that, and returns status. */
+/** Prints a line of JSON that is the command's result, after which it ends and may fail. If that is
+ * all of its output, complain_conclude() prints it, with the error in it. The text is copied. */
+void complain_hold_report(struct mk_str json);
+/** Call it before any other line of JSON is printed. It prints the report, if one is held. */
+void complain_release_report(void);
+/** Ends the command: prints its failure if --json asks for that, and returns status. */
 int complain_conclude(int status);
 /** exit() after complain_conclude(). */
 _Noreturn void complain_exit(int status);

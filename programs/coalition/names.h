@@ -11,8 +11,7 @@
 void names_learn(const struct coa_coalition_file *f);
 /** The name of a stable id or member id in hex; lent until the next names_learn(). NULL: none. */
 const char *names_of(struct mk_str hex);
-/** Prints `before` and the names of the members whose ids stand in the text, if there are any.
- * It prints only to a terminal, since a script would take the names for part of the value. */
+/** Prints `before` and the names of the members whose ids stand in the text, if there are any. */
 void names_print(const char *before, struct mk_str text);
 /** The same of an encoded value, which may be empty. */
 void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes value);

@@ -92,10 +92,9 @@ const char *option_in_units(const char *name, const char *value, uint64_t unit_m
 #define THROUGH_MAX 8u
 
 struct reach {
-    const char *key;        /* a path; NULL: a fresh key */
-    const char *attest;     /* a path; NULL: no quotes are shown or verified */
-    const char *expect;     /* a fingerprint of the file; NULL: the file is trusted */
-    bool refuses_plain_pin; /* instead of warning that it covers no keys */
+    const char *key;    /* a path; NULL: a fresh key */
+    const char *attest; /* a path; NULL: no quotes are shown or verified */
+    const char *expect; /* a fingerprint of the file; NULL: the file is trusted */
     const char *tickets[MK_TICKETS_MAX];
     unsigned n_tickets;
     struct mk_str through[THROUGH_MAX]; /* replicas to read through */
@@ -112,9 +111,9 @@ void option_take_str(const struct cli_option *o, const char *value);
     "Connect with this key (default: a temporary key; to read through an agent directory, the " \
     "agent's)"
 
-#define HELP_EXPECT                                                                            \
-    "Exit with status 2 unless the handshake has this client fingerprint, which its operator " \
-    "gets from `coalition handshake`"
+#define HELP_EXPECT                                                                       \
+    "Exit with status 2 unless the handshake has this pin, which its operator gets from " \
+    "`coalition handshake`"
 
 /* clang-format off */
 #define OPTIONS_IDENTITY(r) \
@@ -126,9 +125,6 @@ void option_take_str(const struct cli_option *o, const char *value);
     {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}
 #define OPTION_EXPECT(r) \
     {"expect", 0, "HEX", HELP_EXPECT, .text = &(r)->expect, .yields = true}
-#define OPTION_EXPECT_KEYS(r, which) \
-    {"expect", 0, "HEX", "Exit with status 2 unless FILE has this " which " fingerprint, " \
-     "which its operator gets from `coalition handshake`", .text = &(r)->expect}
 #define OPTION_THROUGH(r) \
     {"through", 0, "ADDR", "Read through this replica, <peer hex>@host:port; may be repeated", \
      .take = option_take_str, .to = (r)->through, .count = &(r)->n_through, .max = THROUGH_MAX}

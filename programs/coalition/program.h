@@ -99,7 +99,7 @@ struct coa_loader *disk_loader(void);
 /** What clients/host needs of this process; static. */
 struct host_io *program_io(void);
 void print_warnings(const struct coa_warnings *w);
-/** print_json() of an object, which gets the warnings about TDX pins so far as `unpinned`. */
+/** print_report() of an object, which gets the warnings about TDX pins so far as `unpinned`. */
 void print_json_warned(json_t *taken);
 /** Reads and parses; prints warnings on standard error. A status; 0 fills ret. */
 [[nodiscard]] int load_coalition(struct coa_coalition_file *ret, const char *path);
@@ -128,6 +128,8 @@ const struct mk_type *type_named(const char *text);
 void print_hex(struct mk_bytes b);
 /** Prints an object on one line and releases it. */
 void print_json(json_t *taken);
+/** The same for a result after which the command ends, and may fail (complain_hold_report()). */
+void print_report(json_t *taken);
 /** Flushes standard output, and leaves a failure for flush_output() to report. */
 void flush_output_quietly(void);
 /** Flushes standard output. Commands that print indefinitely call it after each fact, and main() at

@@ -3,7 +3,7 @@
     from coalition import Agent, Surface, Map, when, codec
 
     with Agent() as agent:
-        atlas = agent.bind_file('site', 'atlas', expect=CLIENT_FINGERPRINT).wait()
+        atlas = agent.bind_file('site', 'atlas', expect=PIN).wait()
         cards = Map(atlas, Surface('map', 'cards', codec.ATLAS_CARD, codec.MEMBER_ID))
         when.online(cards).wait(10)
         for member, card in cards.items():

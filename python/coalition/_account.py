@@ -55,7 +55,7 @@ class Account:
         except Failed as e:
             failure = fail(_UNREACHABLE, str(e))
             with contextlib.suppress(ValueError, TypeError):
-                failure.details = dict(json.loads(e.output))
+                failure.details = {key: value for key, value in dict(json.loads(e.output)).items() if key != 'error'}
             raise failure from None
 
     async def name(self) -> str:

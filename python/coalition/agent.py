@@ -18,7 +18,6 @@ from ._checked import F, checked, judge, named, whole
 from ._errors import with_cause_of
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, direct,
                        failure_in, handle, library, text, texts)
-from ._log import warn_once
 from ._process import hear_signals, new_guard, on_fork
 from ._retry import Command, retryable
 from ._vouching import QueryResult, Receipt
@@ -61,19 +60,10 @@ def hash_of(data: bytes) -> str:
 @checked
 def fingerprint(path: Path) -> str:
     """The fingerprint of a coalition file, or the organism id of an organism file. It covers no keys,
-    so give `expect` the client fingerprint instead."""
+    so give `expect` the handshake's pin instead."""
     out = ctypes.create_string_buffer(ID_ROOM)
     check(library.file_id, text(os.fspath(path)), out)
     return out.value.decode()
-
-
-def warn_of_pin(path: Optional[Path], expect: Optional[str]) -> None:
-    """Warns if the pin covers no keys. Whoever opens the file reports a wrong one."""
-    if path is None or expect is None:
-        return
-    said = ctypes.create_string_buffer(ERR_ROOM)
-    if library.file_expect(text(os.fspath(path)), text(expect), said) == 0 and said.value:
-        warn_once(said.value.decode())
 
 
 def new_key() -> bytes:
@@ -405,11 +395,8 @@ class Agent:
         which blocks for up to 5 s.
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
-        expect: the client fingerprint that the handshake must have. It may also be the trust fingerprint,
-        which covers no calls, or the plain fingerprint, which covers no keys either and logs a warning.
-        Without it, the file is believed.
+        expect: the pin that the handshake must have, which its operator gives you. Without it, the file is believed.
         """
-        warn_of_pin(path, expect)
         with self._guard.lock:  # the agent keeps only the last binding's description
             return self._describe(Bond(self, handle(library.bind_file, self.handle, OUT, text(os.fspath(path)),
                                                     text(component), text(expect))))

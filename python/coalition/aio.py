@@ -26,7 +26,7 @@ from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from ._vouching import QueryResult as QueryResult, Receipt as Receipt
 from ._wallet import Wallet
 from ._watching import AsyncWatch as AsyncWatch
-from .agent import Path, warn_of_pin
+from .agent import Path
 from .layout import type_of
 from .watches import Change as Change  # noqa: F401
 
@@ -65,7 +65,6 @@ class Agent(Client, Sharing, Tasks):
                  proxy: Optional[str] = None, worker: Optional[str] = None, allow_stale: bool = False) -> None:
         if home is not None and key_file is not None:
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
-        warn_of_pin(file, expect)
         super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy, worker), confirm, allow_stale)
         self._home = home
         self._organism_calls = Commands(self, direct=home is None)

@@ -19,7 +19,7 @@ from typing import Any, Callable, Optional, Sequence, Union
 
 from ._checked import checked, whole
 from ._library import OUT, Bytes, blobs, check, handle, library, text, texts
-from .agent import Agent, Bond, Part, Path, milliseconds, warn_of_pin
+from .agent import Agent, Bond, Part, Path, milliseconds
 
 __all__ = ['Chronicle']
 
@@ -44,7 +44,6 @@ class Chronicle(Part):
                  expect: Optional[str] = None, deployment: bytes = b'', timeout: float = 10) -> None:
         super().__init__(agent, handle(library.chronicle_open, agent.handle, OUT, text(os.fspath(file)),
                                        text(expect), deployment, len(deployment)))
-        warn_of_pin(file, expect)
         self._file, self._source, self._expect, self._timeout = file, source, expect, timeout
         self._bond: Optional[Bond] = None
         self._reading = threading.RLock()  # C has room for one answer at a time

@@ -23,7 +23,7 @@ from . import _calls, _vouching
 from ._checked import checked
 from ._datum import _Reader
 from ._library import OUT, Bytes, MosaikError, Stale, TimedOut, Unreachable, check, handle, library, text
-from .agent import Bond, Path, Surface, milliseconds, warn_of_pin
+from .agent import Bond, Path, Surface, milliseconds
 from .codec import Type
 from .ranges import _BondPart, _take_sized
 
@@ -281,7 +281,6 @@ def read_journal(folder: Path, trust: Path, surface: Optional[str] = None, key: 
     """Bond.history() from a copy of a host's folder `journal`, without a network.
 
     trust, component, expect: as for Agent.bind_file(). complete: up to the folder's end, which may have been cut off."""
-    warn_of_pin(trust, expect)
     source = _Folder(handle(library.history_new_folder, OUT, text(os.fspath(folder)), text(os.fspath(trust)), text(expect), text(component)))
     try:
         library.history_describe(source.handle, byref(out := Bytes()))

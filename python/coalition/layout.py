@@ -48,8 +48,8 @@ class _Defaults(NamedTuple):
             raise ValueError(f"{self.path} must be stated, since only the author's code knows its default")
         is_zero = not codec.optional and (self.values[self.path] is False or self.values[self.path] == [])
         if self.unpinned and not is_zero:  # other clients send those without any default
-            raise ValueError(f'{self.path} has a default, which the client fingerprint does not cover; state that field, '
-                             'or expect the full fingerprint that the operator gives you')
+            raise ValueError(f'{self.path} has a default, which the expected value does not cover; state that field, '
+                             "or ask the operator for the handshake's pin")
         try:
             return codec.of_json(self.values[self.path])
         except (TypeError, ValueError, LookupError, AttributeError):

@@ -77,8 +77,7 @@ def main() -> int:
     if args.json:
         print(json.dumps({'alike': alike, 'difference': difference}))
     else:
-        unit = 'outputs' if sys.stdout.isatty() else 'words'  # scripts may match the piped text
-        print(f'{alike} {unit} are the same')
+        print(f'{alike} outputs are the same')
         if difference:
             print('{question} with {params} differs:\n  said {said}\n  now  {now}'.format(**difference))
     return 1 if difference else 0

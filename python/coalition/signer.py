@@ -14,7 +14,7 @@ from typing import Any, Optional, Sequence
 
 from ._checked import checked, whole
 from ._library import OUT, Bytes, Handles, check, handle, library, text
-from .agent import Agent, Part, Path, milliseconds, opening, warn_of_pin
+from .agent import Agent, Part, Path, milliseconds, opening
 from .layout import type_of
 from .values import decode
 
@@ -41,7 +41,6 @@ class Signer(Part):
     @opening
     def __init__(self, agent: Agent, file: Path, component: Optional[str] = None, *,
                  expect: Optional[str] = None) -> None:
-        warn_of_pin(file, expect)
         key = Bytes()
         super().__init__(agent, handle(library.signer_open, agent.handle, OUT, text(os.fspath(file)),
                                        text(component), text(expect), byref(key)))

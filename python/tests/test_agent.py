@@ -32,11 +32,10 @@ class Quickstart(unittest.TestCase):
         self.assertIn('member  oracle', ran.stdout)
         self.assertIn('act     watch', ran.stdout)
         self.assertIn('done    5 ticks; a busy feed', ran.stdout)
-        right = ran.stdout.split()[1]
-        self.assertEqual(self.agent('--ticks', '1', '--expect', right).returncode, 0)
+        self.assertIn('covers no keys', self.agent('--expect', ran.stdout.split()[1]).stderr)
         wrong = self.agent('--expect', 'ab' * 32)
         self.assertEqual(wrong.returncode, 1)
-        self.assertIn('the file of another coalition', wrong.stderr)
+        self.assertIn('does not have the expected pin', wrong.stderr)
 
 
 class Board(unittest.TestCase):

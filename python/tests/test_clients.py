@@ -275,54 +275,50 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
 
     async def test_the_pin_covers_the_keys(self):
         text, agent = Path('site/handshake.json').read_text(), self.bond.agent
-        pin = json.loads(text)['trust_fingerprint']
-        self.assertEqual(run('trust', 'export', 'site').strip(), pin)
-        self.assertIn(pin, Path('site/birds.html').read_text())
+        pin = run('trust', 'export', 'site').strip()
         host = next(iter(self.up.members.values()))['peer']
         Path('forged.json').write_text(text.replace(host, coalition.peer_of(coalition.new_key())))
         agent.bind_file('site', 'birds', expect=pin)
-        agent.bind_file('forged.json', 'birds', expect=coalition.fingerprint('site'))
-        self.assertRaisesRegex(MosaikError, 'other keys', agent.bind_file, 'forged.json', 'birds', expect=pin)
+        self.assertRaisesRegex(MosaikError, 'covers no keys', agent.bind_file, 'forged.json', 'birds', expect=coalition.fingerprint('site'))
+        self.assertRaisesRegex(MosaikError, 'the expected pin', agent.bind_file, 'forged.json', 'birds', expect=pin)
         self.assertEqual([program.run('mcp', file, '--expect', pin)[0] for file in ('site', 'forged.json')], [0, 1])
         run('agent', 'new', 'misled', '-o', 'misled')
         async with aio.Agent('forged.json', home='misled'):
             with self.assertRaisesRegex(MosaikError, 'other keys'):
                 await aio.Agent('site', home='misled', expect=pin).__aenter__()
 
-    def test_the_client_fingerprint_covers_the_calls(self):
+    def test_the_pin_covers_the_calls(self):
         text, agent = Path('site/handshake.json').read_text(), self.bond.agent
-        facts = json.loads(text)
-        pin = facts['client_fingerprint']
+        pin = json.loads(text)['pin']
         self.assertIn(pin, Path('site/birds.html').read_text())
         agent.bind_file('site', 'birds', expect=pin)
         Path('renamed.json').write_text(text.replace(r'\"Add\"', r'\"Plus\"').replace(r'\"Forget\"', r'\"Add\"'))
         self.call('add', name='pinned')
-        agent.bind_file('renamed.json', 'birds', expect=facts['trust_fingerprint']).call('add', name='pinned')
+        agent.bind_file('renamed.json', 'birds', expect=run('trust', 'export', 'site').strip()).call('add', name='pinned')
         self.assertEqual(self.call('total', name='pinned'), 0)  # it has signed `forget`
         Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
         for forged in 'renamed.json', 'rehosted.json':
-            self.assertRaisesRegex(MosaikError, 'other keys or calls; check that', agent.bind_file, forged, 'birds', expect=pin)
+            self.assertRaisesRegex(MosaikError, 'does not have the expected pin', agent.bind_file, forged, 'birds', expect=pin)
             status, _, refusal = program.run('mcp', forged, '--expect', pin)
             self.assertEqual(status, 1)
-            self.assertIn('check that you expect the client fingerprint', refusal)
-            self.assertIn('Do not pin that value', refusal)  # it would accept the forged file
+            self.assertIn('does not have the expected pin', refusal)
         self.assertEqual(program.run('mcp', 'site', '--expect', pin)[0], 0)
         Path('moved.json').write_text(text.replace('127.0.0.1', 'localhost'), newline='\r\n')
         agent.bind_file('moved.json', 'birds', expect=pin)
 
     def test_commands_check_the_pin(self):
         text = Path('site/handshake.json').read_text()
-        client, trust = (json.loads(text)[f'{which}_fingerprint'] for which in ('client', 'trust'))
+        client, trust = json.loads(text)['pin'], run('trust', 'export', 'site').strip()
         add, get = ('birds', 'add', '{"name": "wren"}'), ('wren', '--map', 'counts')
         self.assertEqual(run('call', 'site', *add, '--expect', client.upper()), '1\n')
         Path('renamed.json').write_text(text.replace(r'\"Add\"', r'\"Plus\"').replace(r'\"Forget\"', r'\"Add\"'))
         Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
         for words, pin, why in (
-                (('call', 'renamed.json', *add), client, 'does not have the expected fingerprint'),
+                (('call', 'renamed.json', *add), client, 'does not have the expected pin'),
                 (('call', 'renamed.json', *add), trust, 'covers no calls'),
                 (('call', 'renamed.json', *add), coalition.fingerprint('site'), 'covers no keys'),
-                (('get', 'rehosted.json', *get), client, 'does not have the expected fingerprint'),
-                (('del', 'rehosted.json', *get), trust, 'does not have the expected fingerprint'),
+                (('get', 'rehosted.json', *get), client, 'does not have the expected pin'),
+                (('del', 'rehosted.json', *get), trust, 'does not have the expected pin'),
                 (('get', 'site', *get), client[:16], '64 of the characters'),
                 (('get', 'site', *get), '', '--expect')):
             ran = program.run(*words, '--expect', pin)

@@ -36,7 +36,7 @@ class Demo(Project):
             return ran.stdout + ran.stderr
         if '--json' in words:
             return ran.stdout
-        self.assertRegex(ran.stdout, r'\A7 replicas agree .*\na snapshot restores at every step\nstate hash \w{64}\n\Z')
+        self.assertRegex(ran.stdout, r'\A7 replicas agree .*\na snapshot restores at every step\n(.+\n)*state hash \w{64}\n\Z')
         return ran.stdout + ran.stderr
 
 

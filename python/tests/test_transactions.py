@@ -121,7 +121,9 @@ class Transactions(OnCommittee):
                  '--then set names add then --else map notes get -5 --else map jobs version -7')
         self.assertRegex(txn(words), r'^then\nnotes: version \d+\nnames: version \d+\n$')
         version = read(self.notes, '-5').version
-        self.assertEqual(json.loads(txn(words, '--json', status=1)), {'succeeded': False, 'steps': [
+        printed = json.loads(txn(words, '--json', status=1))
+        self.assertEqual(printed.pop('error')['applied'], 'yes')
+        self.assertEqual(printed, {'succeeded': False, 'steps': [
             {'surface': 'notes', 'version': version, 'lease': 0, 'value': '--else'},
             {'surface': 'jobs', 'version': 0, 'lease': 0}]})
         txn(f'--if map notes version -5 = {version} --if map notes value -5 != x --if map notes lease -5 lt 1')

@@ -9,7 +9,7 @@ from committee import free_port
 import program
 
 import coalition
-from coalition import MosaikError, chronicle, signer, tickets, zipnet
+from coalition import MosaikError, chronicle, signer, zipnet
 
 ORGANISMS = Path(__file__).resolve().parents[2] / 'organisms'
 HEAD = 'schema_version = 1\ninstance_name = "far"\n'
@@ -55,11 +55,9 @@ class Pins(unittest.TestCase):
         with self.refused():
             signer.Signer(self.agent, 'far.toml', expect=pin)
 
-    def test_an_issuer_is_neither_asked_nor_believed(self):
+    def test_an_issuer_is_not_believed(self):
         covered = module('chronicle')
         pin = self.pin(covered + module('ticket_issuer'))
-        with self.refused():
-            tickets.request(self.agent, 'far.toml', 'chronicle', expect=pin, timeout=0.1)
         self.agent.bind_file('far.toml', 'chronicle', expect=pin)
         self.assertEqual(self.pin(covered + module('ticket_issuer')), pin)
         self.agent.bind_file('far.toml', 'chronicle')  # it fails if the agent knows another roster of that issuer
@@ -68,7 +66,7 @@ class Pins(unittest.TestCase):
         def clause():
             return f'{{ require = "issuer", root = "{"ab" * 32}", {committee().strip()} }}'
         pin = self.pin(module('chronicle', clause()) + module('ticket_issuer', clause()))
-        self.assertIn('two rosters', program.run('mcp', 'far.toml', '--expect', coalition.fingerprint('far.toml'))[2])
+        self.assertIn('two rosters', program.run('mcp', 'far.toml')[2])
         self.assertEqual(program.run('mcp', 'far.toml', '--expect', pin)[0], 0)
         self.assertIn('two rosters', program.run('get', 'far.toml', '--map', 'none')[2])
         self.assertNotIn('two rosters', program.run('get', 'far.toml', '--map', 'none', '--expect', pin)[2])

@@ -108,8 +108,8 @@ static int defaults_fill(struct coa_omitted *o, struct mk_str *ret_json, const s
                         "%s must be stated, since only the author's code knows its default", path);
     if (x->call->defaults_unpinned)
         return mk_fault(reterr, MK_EMALFORMED,
-                        "%s has a default, which the client fingerprint does not cover; state that "
-                        "field, or expect the full fingerprint that the operator gives you",
+                        "%s has a default, which the expected value does not cover; state that "
+                        "field, or ask the operator for the handshake's pin",
                         path);
     *ret_json = defaults_text(value, x->arena);
     x->bytes += ret_json->n;

@@ -78,18 +78,14 @@ static int handshake_load_draft(struct coa_loader *l, const char *path, struct m
     return 0;
 }
 
-static void handshake_add_pins(struct coa_handshake *io, struct handshake *h)
+static void handshake_add_pin(struct coa_handshake *io, struct handshake *h)
 {
     struct coa_pins pins;
 
     if (h->opened == NULL || !coa_file_pins(h->opened, &pins))
         return;
-    json_object_set_new(h->facts, "trust_fingerprint", json_id(&pins.trust));
-    json_object_set_new(h->facts, "client_fingerprint", json_id(&pins.client));
-    io->client_pin = (struct mk_opt_id){true, pins.client};
-    io->full_pin = (struct mk_opt_id){!mk_id_eq(&pins.full, &pins.client), pins.full};
-    if (io->full_pin.some)
-        json_object_set_new(h->facts, "full_fingerprint", json_id(&pins.full));
+    json_object_set_new(h->facts, "pin", json_id(&pins.full));
+    io->pin = (struct mk_opt_id){true, pins.full};
 }
 
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
@@ -118,9 +114,9 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     if (w.is_unpinned != NULL)
         w.is_unpinned = mk_arena_copy(&arena, w.is_unpinned, w.n * sizeof *w.is_unpinned);
     *ret = (struct coa_handshake){.warnings = w, .arena = arena};
-    /* Publishing adds the calls to the files, so the pins must come from what a client reads. */
+    /* Publishing adds the calls to the files, so the pin must come from what a client reads. */
     h->opened = coa_file_open(&opened, path, &draft.base.loader, &ignored) == 0 ? &opened : NULL;
-    handshake_add_pins(ret, h);
+    handshake_add_pin(ret, h);
     handshake_render(ret, h);
     h->opened = NULL;
     coa_coalition_file_done(&opened);

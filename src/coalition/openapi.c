@@ -20,8 +20,7 @@ struct openapi {
     json_t *failure;        /* the schema of any error */
     json_t *history;        /* and that of any history's page */
     const char *role, *tag; /* of the present component */
-    bool is_3_1;
-    json_t *key; /* the members of a parameter that is a key of the present map; NULL: a string */
+    json_t *key; /* the members of a parameter that is a key of the present map; NULL: none */
 };
 
 /* One call or surface. */
@@ -306,13 +305,9 @@ static void openapi_add_call(struct openapi *o, const struct coa_call *c)
     json_decref(body);
 }
 
-/* How a parameter takes a key of that type, whose schema is lent; given. In the 3.0 document it
- * stays a string, since clients that were generated from the released one pass strings. */
-static json_t *openapi_key_parameter(const struct openapi *o, const struct mk_type *t,
-                                     json_t *schema)
+/* How a parameter takes a key of that type, whose schema is lent; given. */
+static json_t *openapi_key_parameter(const struct mk_type *t, json_t *schema)
 {
-    if (!o->is_3_1)
-        return NULL;
     if (json_object_get(schema, "$ref") == NULL && t->kind != MK_KIND_OPTION &&
         t->kind != MK_KIND_SEQ)
         return json_pack("{s:O}", "schema", schema);
@@ -337,7 +332,7 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
     json_t *lookup = json_pack("{s:O,s:O,s:O,s:O*,s:O}", "key", key, "value", value, "index", text,
                                "priority", priority, "proof", text);
 
-    o->key = openapi_key_parameter(o, key_type, key);
+    o->key = openapi_key_parameter(key_type, key);
     openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range : &openapi_list,
                 openapi_record(o, s.stem, "Page", 2, page));
     openapi_add(o, s, &openapi_get, openapi_record(o, s.stem, "Lookup", 3, lookup));
@@ -487,7 +482,7 @@ void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
                      const struct coa_service *const *services,
                      const struct coa_openapi_options *options)
 {
-    struct openapi o = {{json_object(), json_object()}, json_object(), .is_3_1 = options->is_3_1};
+    struct openapi o = {{json_object(), json_object()}, json_object()};
     const struct coa_interface *v;
     const size_t n = coa_file_interfaces(f, &v, services, &o.schemas.arena);
     json_t *tags = json_array(), *components, *document;
@@ -498,11 +493,11 @@ void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
     components = json_pack("{s:{s:{s:s,s:s}},s:o}", "securitySchemes", "token", "type", "http",
                            "scheme", "bearer", "schemas", o.schemas.named);
     document = json_pack("{s:s,s:i,s:o,s:o,s:[{s:[]}],s:o,s:o,s:o}", "openapi",
-                         o.is_3_1 ? "3.1.0" : "3.0.3", COA_OPENAPI_MARK, 1, "info",
+                         options->is_3_1 ? "3.1.0" : "3.0.3", COA_OPENAPI_MARK, 1, "info",
                          openapi_info(&o, f->config.instance_name), "servers",
                          openapi_servers(options->served_at), "security", "token", "tags", tags,
                          "paths", o.paths, "components", components);
-    if (o.is_3_1)
+    if (options->is_3_1)
         coa_openapi_replace_nullable(document);
     mk_json_dump(out, document, JSON_INDENT(2));
     mk_buf_put_u8(out, '\n');

@@ -230,11 +230,8 @@ static void pin_refuse_defaults(const struct coa_coalition_file *f)
 
 enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
 {
-    const struct mk_id plain = coa_file_fingerprint(f);
     struct coa_pins own;
 
-    if (mk_id_eq(pin, &plain))
-        return COA_PIN_PLAIN;
     if (!coa_file_pins(f, &own))
         return COA_PIN_NONE;
     if (mk_id_eq(pin, &own.full))
@@ -245,47 +242,38 @@ enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct 
     return COA_PIN_CLIENT;
 }
 
-int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
+/* No message shows the file's own pin, since a forger would have chosen that. */
+int coa_file_refuse_pin(const struct coa_coalition_file *f, const struct mk_id *pin,
+                        const char *name, struct mk_fault *reterr)
+{
+    const struct mk_id plain = coa_file_fingerprint(f);
+
+    if (mk_id_eq(pin, &plain))
+        return mk_fault(reterr, MK_EIDENTITY,
+                        "the expected value is a fingerprint, which covers no keys, so a forged "
+                        "file can have it too; ask the operator for the pin, which `coalition "
+                        "handshake` prints");
+    return mk_fault(reterr, MK_EIDENTITY,
+                    "%s does not have the expected pin; check the value that the operator gave "
+                    "you, and if it is right, ask the operator for the handshake again",
+                    name);
+}
+
+int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *name,
                     struct mk_fault *reterr)
 {
-    const struct mk_id own = coa_file_fingerprint(f);
-    struct mk_id expected;
+    struct mk_id pin;
 
-    if (mk_id_unhex(&expected, expect) != 0)
-        return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
-    if (coa_file_take_pin(f, &expected) != COA_PIN_NONE)
-        return 0;
-    /* Released programs look for the value here. A user who pinned it would accept a forgery. */
-    return mk_fault(reterr, MK_EIDENTITY,
-                    "%s has the fingerprint %s, not the expected one. Do not pin that value, "
-                    "because it covers no keys or calls; " COA_PIN_ADVICE,
-                    path, MK_HEX(&own));
+    if (mk_id_unhex(&pin, expect) != 0)
+        return mk_fault(reterr, MK_EINVALID, "the expected pin is not 64 hex digits");
+    if (coa_file_take_pin(f, &pin) == COA_PIN_NONE)
+        return coa_file_refuse_pin(f, &pin, name, reterr);
+    return 0;
 }
 
-int coa_file_check_pin(const struct coa_coalition_file *f, const char *client_fingerprint,
-                       struct mk_fault *reterr)
+int coa_file_check_pin(const struct coa_coalition_file *f, const char *pin, struct mk_fault *reterr)
 {
-    const int rv = coa_file_expect(f, mk_str_of(client_fingerprint),
-                                   f->origin.n > 0 ? f->origin.p : "the file", reterr);
-
-    if (rv == 0 && !coa_file_pins_keys(f, client_fingerprint))
-        return mk_fault(reterr, MK_EIDENTITY, COA_PIN_WARNING);
-    return rv;
-}
-
-bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect)
-{
-    struct mk_id expected, own;
-
-    if (expect == NULL)
-        return false;
-    own = coa_file_fingerprint(f);
-    return mk_id_unhex(&expected, mk_str_of(expect)) != 0 || !mk_id_eq(&expected, &own);
-}
-
-const char *coa_file_pin_warning(const struct coa_coalition_file *f, const char *expect)
-{
-    return expect != NULL && !coa_file_pins_keys(f, expect) ? COA_PIN_WARNING : NULL;
+    return coa_file_expect(f, mk_str_of(pin), f->origin.n > 0 ? f->origin.p : "the file", reterr);
 }
 
 int coa_pin_check_config(const struct coa_component *c, struct mk_fault *reterr)

@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 from check_page import browser
-from package_bed import Project, play_in_project, verified
+from package_bed import Project, certified, play_in_project
 from tap import Missing, free_port, note, until
 
 SECONDS = float(os.environ.get('IDLE_SECONDS', '600'))
@@ -69,7 +69,7 @@ def idle(p: Project) -> None:
     while time.monotonic() < end and all(reports[tab] == before[tab] for tab in tabs):
         time.sleep(1)
     writer = p.node().connect()
-    assert writer('call', 'note', {'key': 'end', 'text': ''}) == verified('')
+    assert writer('call', 'note', {'key': 'end', 'text': ''}) == certified('')
     writer('close')
     all_report(tabs, 'set', 1)
     for tab in tabs:

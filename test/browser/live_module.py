@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from hosts_bed import ask, misbehave, must
-from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, Visitor, play_in_project, verified
+from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, Visitor, certified, play_in_project, verified
 from tap import PATIENCE, until
 
 
@@ -50,7 +50,7 @@ def unreadable_member(p: Project) -> None:
     must('handshake', 'both.toml', '-o', 'both', *RULES)
     text = Path('both/handshake.json').read_text(encoding='utf-8')
     stated = re.findall(r'neutral-content: \w+ ', text)[0]
-    me, pinned = p.node(), OPTIONS | {'expect': json.loads(text)['client_fingerprint']}
+    me, pinned = p.node(), OPTIONS | {'expect': json.loads(text)['pin']}
     assert 'code' not in (answer := me('connect', pinned | {'handshake': 'both'}) or {}), answer
     assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
     me('close')
@@ -64,7 +64,7 @@ def large(p: Project) -> None:
     """a watch gets all of 20,000 entries, and a range more than one page of them"""
     me, n = p.node().connect(), 20_000
     for first in range(0, n, 500):
-        assert me('call', 'fill', {'first': first, 'n': 500})['verified']
+        assert me('call', 'fill', {'first': first, 'n': 500})['certified']
     watch = me('watch', 'notes', {'prefix': 'many/'})
     me.sees(watch, type='current')
     assert len(values(me, watch)) == n
@@ -75,7 +75,7 @@ def large(p: Project) -> None:
 def minority(p: Project) -> None:
     """the valid certificates of one remaining host make nothing current, even for a new visitor"""
     me = p.node().connect()
-    assert me('call', 'note', {'key': 'k', 'text': 'old'}) == verified('old')
+    assert me('call', 'note', {'key': 'k', 'text': 'old'}) == certified('old')
     watches = [(me, me('watch', surface)) for surface in ('notes', 'log')]
     until(lambda: all(is_current(*each) for each in watches), 'current watches')
     p.hosts.kill('a', 'b')
@@ -115,12 +115,12 @@ def dripped(p: Project) -> None:
 def skipped(p: Project) -> None:
     """a stream's first items come from the one member that admits to them, or else are reported as a gap"""
     me = p.node().connect()
-    assert me('call', 'vote', {'option': 'first'}) == verified('1n')
+    assert me('call', 'vote', {'option': 'first'}) == certified('1n')
     me('close')
     for liars in 'ab', 'bc', 'ac', 'abc', '':
         for host in 'abc':
             misbehave(host, 'skips' if host in liars else '')
-        assert me.connect()('call', 'note', {'key': 'linked', 'text': liars}) == verified(liars)
+        assert me.connect()('call', 'note', {'key': 'linked', 'text': liars}) == certified(liars)
         watch = me('watch', 'log', {'from': 'oldest'})
         me.sees(watch, type='current')
         assert [event['type'] for event in me('seen', watch)] == ['gap' if liars == 'abc' else 'item', 'current'], (liars, me('seen', watch))
@@ -140,7 +140,7 @@ def replaced(p: Project) -> None:
         until(lambda: h.own(new)['state'] in ('leading', 'following'), 'the new host to vote')
         must('committee', new, '--wait', '--timeout', PATIENCE)
         h.kill(old)
-        assert page('call', 'note', {'key': 'host', 'text': new}) == verified(new)
+        assert page('call', 'note', {'key': 'host', 'text': new}) == certified(new)
         page.sees(watch, value=new)
     assert values(page, watch) == list('def')
     page('close')
@@ -174,11 +174,11 @@ def rotated(p: Project) -> None:
     me = p.node().connect(handshake=site)
     other = p.node().connect(handshake=site, key=Path('operator.key').read_text(encoding='utf-8'))
     assert me('call', 'vote', {'option': 'early'})['code'] == 'not_admitted'
-    assert other('call', 'vote', {'option': 'before'}) == verified('1n')
+    assert other('call', 'vote', {'option': 'before'}) == certified('1n')
     log, votes = me('watch', 'log', {'from': 'oldest'}), me('watch', 'votes')
     until(lambda: is_current(me, log) and is_current(me, votes), 'current watches')
     rotate(p, '--admit', me.peer, '-o', 'next')
-    assert me('call', 'vote', {'option': 'after'}) == verified('1n')
+    assert me('call', 'vote', {'option': 'after'}) == certified('1n')
     me.sees(log, value='after')
     me.sees(votes, key='after')
     until(lambda: is_current(me, log) and is_current(me, votes), 'current watches again')

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from hosts_bed import ask, misbehave, must, told
-from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, output, play_in_project, verified
+from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, certified, output, play_in_project, verified
 from tap import PATIENCE, free_port, until
 
 
@@ -14,14 +14,14 @@ def in_node(p: Project) -> None:
     """Node calls, reads and watches with a given or a new key, and values stay exact"""
     me = p.node().connect(key=Path('operator.key').read_text(encoding='utf-8'))
     assert me.peer == ask('key', 'show', 'operator.key')['peer']
-    assert me('call', 'vote', {'option': 'milk'}) == verified('1n')
+    assert me('call', 'vote', {'option': 'milk'}) == certified('1n')
     assert me('call', 'vote', {'option': 'milk'}) == {'code': 'refused', 'message': 'you have already voted'}
     assert me('get', 'votes', 'milk') == verified('1n', key='milk')
     assert me('get', 'votes', 'water') == {'key': 'water', 'verified': True}
     assert me('range', 'ballots') == [verified('milk', key=me.peer)]
     me.sees(me('watch', 'log', {'from': 'oldest'}), type='item', value='milk')
     sample = {'wide': ['0n', f'{2**64 - 1}n'], 'maybe': '7n', 'narrow': 7, 'text': '7 é\n😀', 'data': '00ff'}
-    assert me('call', 'echo', {'sample': sample}) == {'value': sample, 'verified': False}
+    assert me('call', 'echo', {'sample': sample}) == certified(sample)
     assert 'bigint' in me('call', 'echo', {'sample': sample | {'maybe': 2**53 + 1}})['message']
     watch = me('watch', 'notes')
     me.sees(watch, type='current')
@@ -40,7 +40,7 @@ def in_node(p: Project) -> None:
 def mistakes(p: Project) -> None:
     """a wrong pin, option, name or argument is refused with the reason"""
     facts = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
-    pin = facts['client_fingerprint']
+    pin = facts['pin']
     me = p.node().connect(expect=pin)
     renamed = {'text': json.dumps(facts).replace(r'\"Vote\"', r'\"Abstain\"')}
     assert me('connect', OPTIONS | {'handshake': renamed, 'expect': pin}).get('code') == 'identity'
@@ -62,14 +62,14 @@ def two_visitors(p: Project) -> None:
     assert peers[0] == peers[1] != peers[2]
     for tab in tabs:
         tab.sees(tab('watch', 'ballots'), type='current')
-    assert ann('call', 'vote', {'option': 'tea'}) == verified('1n')
-    assert bob('call', 'vote', {'option': 'tea'}) == verified('2n')
+    assert ann('call', 'vote', {'option': 'tea'}) == certified('1n')
+    assert bob('call', 'vote', {'option': 'tea'}) == certified('2n')
     assert again('call', 'vote', {'option': 'tea'})['code'] == 'refused'
     for tab in tabs:
         for peer in peers:
             tab.sees(0, **verified('tea', key=peer))
     for turn in range(10):
-        assert tabs[turn % 2]('call', 'note', {'key': 'turn', 'text': str(turn)}) == verified(str(turn))
+        assert tabs[turn % 2]('call', 'note', {'key': 'turn', 'text': str(turn)}) == certified(str(turn))
     for tab in tabs:
         assert sorted(tab.dialed()) == sorted(f'ws://127.0.0.1:{port}/' for port in p.hosts.port.values())
         assert not [event for event in tab('seen', 0) if event['type'] == 'stale']
@@ -104,7 +104,7 @@ def other_origin(p: Project) -> None:
 def remembered(p: Project) -> None:
     """with a pin, a returning visitor knows a new host, although the handshake's text has changed"""
     text = Path('site/handshake.json').read_text(encoding='utf-8')
-    pin = json.loads(text)['trust_fingerprint']
+    pin = json.loads(text)['pin']
     for port in p.hosts.port.values():
         text = text.replace(f'127.0.0.1:{port}', f'127.0.0.1:{free_port()}')
     proposal = re.findall('[0-9a-f]{64}', p.hosts.join('d', '--origin', p.origin, *RULES))[-1]
@@ -116,7 +116,7 @@ def remembered(p: Project) -> None:
     page = p.tab('ann')
     for handshake in 'site', {'text': text}:
         assert page.connect(handshake=handshake, expect=pin)('get', 'votes', 'tea').get('verified')
-        assert page('call', 'note', {'key': 'visit', 'text': ''}) == verified('')
+        assert page('call', 'note', {'key': 'visit', 'text': ''}) == certified('')
         page('close')
 
 
@@ -154,13 +154,13 @@ def beside_lie(p: Project, lie: str) -> None:
     truth = verified(new, key=lie)
     early = page('watch', 'notes', only)
     page.sees(early, type='current')
-    assert writer('call', 'note', {'key': lie, 'text': old}) == verified(old)
+    assert writer('call', 'note', {'key': lie, 'text': old}) == certified(old)
     page.sees(early, value=old)
     assert [page('get', 'notes', lie)] == page('range', 'notes', only) == [verified(old, key=lie)]
     for host in 'abc':
         misbehave(host, lie)
     answer = writer('call', 'note', {'key': lie, 'text': new})
-    assert answer == verified(new) or 'no certified receipt' in answer['message']
+    assert answer == certified(new) or 'no certified receipt' in answer['message']
     late = page('watch', 'notes', only | BRIEFLY)
     entry, entries = p.drive('together', [page.number, 'get', 'notes', lie, BRIEFLY], [page.number, 'range', 'notes', only | BRIEFLY])
     assert ('code' in entry or entry == truth) and ('code' in entries or entries == [truth])
@@ -175,7 +175,7 @@ def beside_lie(p: Project, lie: str) -> None:
     misbehave('c', '')
     watch = page.connect()('watch', 'notes', only)
     assert [page('get', 'notes', lie)] == page('range', 'notes', only) == [truth]
-    assert page('call', 'note', {'key': lie, 'text': new}) == verified(new)
+    assert page('call', 'note', {'key': lie, 'text': new}) == certified(new)
     page.sees(watch, type='current')
     assert set(shown(watch)) == {new}
     page('close')
@@ -205,7 +205,7 @@ def host_stops(p: Project) -> None:
     page.sees(watch, type='current')
     for host in 'abc':
         p.hosts.kill(host)
-        assert page('call', 'note', {'key': 'down', 'text': host}) == verified(host)
+        assert page('call', 'note', {'key': 'down', 'text': host}) == certified(host)
         page.sees(watch, key='down', value=host)
         p.hosts.start(host)
     assert [event['value'] for event in page('seen', watch) if event.get('key') == 'down'] == list('abc')
@@ -221,7 +221,7 @@ def retried(p: Project) -> None:
     assert 'code' in me('call', 'vote', {'option': 'once'}, {'timeoutMs': 300}) and 'code' in me('retry')
     for node in p.hosts.nodes.values():
         node.send_signal(signal.SIGCONT)
-    assert me('retry', {'timeoutMs': 1000 * PATIENCE}) == me('retry') == verified('1n')
+    assert me('retry', {'timeoutMs': 1000 * PATIENCE}) == me('retry') == certified('1n')
     me('close')
 
 
@@ -229,7 +229,7 @@ def pages(p: Project) -> None:
     """a range goes on over several pages, in both directions"""
     me, keys = p.node().connect(), [f'many/{i:04}' for i in range(1100)]
     for first in range(0, len(keys), 100):
-        assert me('call', 'fill', {'first': first, 'n': 100})['verified']
+        assert me('call', 'fill', {'first': first, 'n': 100})['certified']
     for options, expected in (({'prefix': 'many/'}, keys), ({'prefix': 'many/', 'reverse': True, 'limit': 1050}, keys[:49:-1]),
                               ({'from': keys[5], 'before': keys[-5]}, keys[5:-5])):
         entries = me('range', 'notes', options)

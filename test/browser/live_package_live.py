@@ -231,7 +231,7 @@ def policy(p: Project) -> None:
 def upgrade(p: Project) -> None:
     """after an upgrade, an open page keeps the rows that it can read and is told to reload, and so is one with the old pin"""
     old = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
-    pin = {'expect': old['full_fingerprint']}
+    pin, trust = {'expect': old['pin']}, must('trust', 'export', 'site').strip()
     page = p.tab('ann').connect(**pin)
     count = int(page('club', 'call', 'spend', {'payer': 0, 'cents': 1})['value'][:-1])
     lives = [page('club', 'follow', {'part': part}) for part in (
@@ -258,7 +258,7 @@ def upgrade(p: Project) -> None:
         reaches(page, live, 'current')
 
     other = '0' * 64
-    for profile, options, cause in (('ann', {}, 'outdated'), ('new', {}, 'identity'), ('new', {'trust': old['trust_fingerprint']}, 'outdated'),
+    for profile, options, cause in (('ann', {}, 'outdated'), ('new', {}, 'identity'), ('new', {'trust': trust}, 'outdated'),
                                     ('ann', {'trust': other}, 'identity')):
         assert p.tab(profile)('refusal', OPTIONS | pin | options) == {'code': 'identity', 'cause': cause}, (profile, options)
     page('close')

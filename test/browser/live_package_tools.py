@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from hosts_bed import must
-from package_bed import BRIEFLY, RULES, Project, output, play_in_project, verified
+from package_bed import BRIEFLY, RULES, Project, certified, output, play_in_project, verified
 from program import Up
 from stock import node_modules
 from tap import free_port, until
@@ -33,7 +33,7 @@ def secure(p: Project) -> None:
         return all(url in Path('site/handshake.json').read_text(encoding='utf-8') for url in urls)
     until(published, 'a handshake with the addresses')
     page = p.tab('ann', origin).connect()
-    assert page('call', 'vote', {'option': 'tea'}) == verified('1n')
+    assert page('call', 'vote', {'option': 'tea'}) == certified('1n')
     unlisted = p.tab('ann', f'https://127.0.0.1:{p.drive("proxy", free_port(), p.port)}').connect()
     until(lambda: unlisted('get', 'votes', 'tea', BRIEFLY)['code'] == 'origin', 'the refusal of the origin')
     for host in p.hosts.port:

@@ -31,6 +31,10 @@ def output(*words: object) -> str:
     return done.stdout
 
 
+def certified(value: object) -> dict[str, object]:
+    return {'value': value, 'certified': True}
+
+
 def verified(value: object, **more: object) -> dict[str, object]:
     return {'value': value, 'verified': True, **more}
 

@@ -34,13 +34,13 @@ def answer(*words: object) -> Any:
 
 def checked(proof: str, *options: object, trust: str = 'site', status: int = 0) -> Any:
     assert (ran := run('check', 'proof', proof, '--trust', trust, *options, '--json')).status == status, ran
-    return json.loads(ran.out) if ran.out else ran.err
+    return ran.err if (printed := json.loads(ran.out)).keys() == {'error'} else printed
 
 
 def refused(reason: str, proof: str, *options: object, trust: str = 'site') -> None:
     verdict = checked(proof, *options, trust=trust, status=1)
     assert verdict['verdict'] == 'refused' and reason in verdict['reason'], verdict
-    error = json.loads(run('check', 'proof', proof, '--trust', trust, *options, '--json=errors').out.splitlines()[-1])['error']
+    error = verdict['error']
     assert error['message'] == verdict['reason'] and error['cause'] != 'other' and error['applied'] == 'no', error
 
 
@@ -90,7 +90,7 @@ def outvoted(h: FourHosts) -> None:
 
     until(heard_both, 'the edited program to answer')
     for _ in range(12):
-        assert answer('balance', IDLE) == CERTIFIED | {'certified': False} and answer('balance', IDLE, '--certified') == CERTIFIED
+        assert answer('balance', IDLE) == answer('balance', IDLE, '--certified') == CERTIFIED
         assert (ran := call('balance', MISSING)).status == 1 and 'no such account' in ran.err, ran
     assert answer('move', '{"payer": 1, "payee": 2}', *OPERATOR) == CERTIFIED | {'answer': None}
 
@@ -245,13 +245,13 @@ def altered(h: FourHosts) -> None:
 
 
 def renamed_calls(h: FourHosts) -> None:
-    """only the client fingerprint lets a stranger's handshake name the query"""
+    """only the pin lets a stranger's handshake name the query"""
     text = Path('site/handshake.json').read_text(encoding='utf-8')
-    client, trust = json.loads(text)['client_fingerprint'], ask('trust', 'export', 'site')['fingerprint']
+    client, trust = json.loads(text)['pin'], ask('trust', 'export', 'site')['fingerprint']
     assert checked('answer.proof', '--expect', client)['query'] == 'Balance'
     Path('renamed.json').write_text(re.sub(r'\bBalance\b', 'Debt', text), encoding='utf-8')
     assert checked('answer.proof', trust='renamed.json')['query'] == 'Debt'
-    assert 'expected fingerprint' in checked('answer.proof', '--expect', client, trust='renamed.json', status=2)
+    assert 'expected pin' in checked('answer.proof', '--expect', client, trust='renamed.json', status=2)
     verdict = checked('answer.proof', '--expect', trust, trust='renamed.json')
     assert not {'query', 'arguments', 'answer'} & set(verdict) and verdict['answer_hex'], verdict
     assert 'covers no calls' in checked('answer.proof', '--expect', trust, '--query', 'debt', trust='renamed.json', status=2)

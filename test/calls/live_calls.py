@@ -72,10 +72,10 @@ def reads(bed):
                                   f'[[organism]]\nrole = "bank"\nstable_id = "{does("stable-id", "example.bank").split()[0]}"\n')
     bed.start()
     does('atlas', 'list', 'site', *WAIT)
-    assert call().splitlines()[:2] == ['command  PayIn {account:str,amount:u64} -> u64', 'command  Ping']
+    assert call().splitlines()[:2] == ['command  pay_in {account:str,amount:u64} -> u64', 'command  ping']
     assert call('pay-in', deposit('ann', 5)) == '5'
     assert json.loads(call(f'{{"PayIn": {deposit("ann", 2)}}}', '--json')) == {'answer': 7, 'certified': True, 'vouched': 'certified'}
-    assert json.loads(call('balance', '{"account": "ann"}', '--json')) == {'answer': 7, 'certified': False, 'vouched': 'certified'}
+    assert json.loads(call('balance', '{"account": "ann"}', '--json')) == {'answer': 7, 'certified': True, 'vouched': 'certified'}
     assert does('call', 'run/example.bank.toml', 'ping', *WAIT) == 'ok'
     assert does('get', 'site', 'ann', '--map', 'balances', '--proof', 'ann.proof', *WAIT) == '7'
     does('check', 'proof', 'ann.proof', '--trust', 'site')
@@ -228,7 +228,7 @@ def upgraded(bed):
     """a revision that adds a command publishes it, and older mandate entries stay valid"""
     home('fred', ('PayIn', '9/h'))
     bed.start(BANK_UPGRADED='1')
-    assert 'Close' in call() and call(file='run') == call()
+    assert 'close' in call() and call(file='run') == call()
     assert Path('run/example.bank.toml').read_text().count('# neutral-form') == 1
     with Door('site', '--home', 'fred') as door:
         assert door.tool('call', role='bank', name='PayIn', arguments=deposit('ann'))['untrusted'] == 8

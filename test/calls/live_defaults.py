@@ -89,7 +89,7 @@ def command_line():
     assert 'Cash(counted=True)' in call('order', {'order': {'cards': [], 'payment': 'Cash'}}).out
     assert 'needs_approval=False, limit=None, regions=()' in call('issue', {'card': {
         'holder': 'bob', 'needs_approval': False, 'limit': None, 'regions': []}}).out
-    assert '"size":20' in run('call', 'site').err
+    assert '"size":20' in run('call', 'site').out
     must('handshake', 'site', '-o', 'again')
     assert call('issue', ANN, site='again').out.strip() == '"as written"'
     assert organism_in(handshake('again'))['text'].count('# neutral-defaults') == 1
@@ -139,28 +139,33 @@ def http_and_mcp():
             assert door.tool('call', role='cards', name=name, arguments=json.dumps(arguments), once=str(number))['untrusted'] == answer
 
 
+def pin_without_defaults():
+    """What handshakes of 0.7.0 state as `client_fingerprint`."""
+    return ask('handshake', edited('bare.json', without_defaults), '-o', 'bare')['pin']
+
+
 def pins():
-    """the client fingerprint stays what it was and admits no default; the full one covers them"""
-    client, full = handshake()['client_fingerprint'], handshake()['full_fingerprint']
+    """the pin covers the defaults; a stored one from without them is accepted, and admits no default"""
+    client, full = pin_without_defaults(), handshake()['pin']
     forged, bare = edited('forged.json', lambda text: text.replace('"size":20', '"size":21')), edited('bare.json', without_defaults)
     smuggled = edited('smuggled.json', lambda text: without_defaults(text).replace('"name":"Page"', '"name":"Page","defaults":{"size":21}'))
     assert call('page', {}, '--expect', full).out.strip() == '"20 True"'
     assert call('page', {}, site=forged).out.strip() == '"21 True"'
     assert call('page', {}, site=smuggled).status == 2
     for site in forged, bare:
-        assert 'does not have the expected fingerprint' in call('page', {'size': 1}, '--expect', full, site=site).err
+        assert 'does not have the expected pin' in call('page', {'size': 1}, '--expect', full, site=site).err
     for site in 'site', forged, bare:
         assert call('page', {'size': 1, 'newest': True}, '--expect', client, site=site).out.strip() == '"1 True"'
-    assert 'full fingerprint' in call('page', {}, '--expect', client, site=forged).err
+    assert 'does not cover' in call('page', {}, '--expect', client, site=forged).err
     with coalition.Agent() as agent:
-        assert 'full fingerprint' in refusal(lambda: agent.bind_file(forged, expect=client).call('page'))
+        assert 'does not cover' in refusal(lambda: agent.bind_file(forged, expect=client).call('page'))
     with coalition.Agent() as agent:
         assert agent.bind_file('site', expect=client).call('search', timeout=PATIENCE) == '() False'
     assert call('search', {}, '--expect', client).out.strip() == '"() False"'
     with coalition.Agent() as agent:
         assert agent.bind_file('site', expect=full).call('page', timeout=PATIENCE) == '20 True'
     with Gateway(forged, '--expect', client, '--dir', 'pinned', *WAIT) as gateway:
-        assert gateway.ask('/v1/cards/calls/page', b'{}') == (400, 'argument') and 'full fingerprint' in str(gateway.error)
+        assert gateway.ask('/v1/cards/calls/page', b'{}') == (400, 'argument') and 'does not cover' in str(gateway.error)
 
 
 def against():
@@ -258,11 +263,11 @@ def javascript():
     fill_stream(0)
     Path('try.mjs').write_text(f'''import {{connect}} from './npm/node.js';
         const said = [], options = {{handshake: 'site', timeoutMs: {1000 * PATIENCE}}};
-        const client = await connect({{...options, expect: '{handshake()['full_fingerprint']}'}});
+        const client = await connect({{...options, expect: '{handshake()['pin']}'}});
         for (const [name, args] of {json.dumps(CALLS)}) said.push((await client.call('cards', name, args)).value);
         for await (const event of client.watch('cards', 'events')) {{ said.push(`${{event.type}} ${{event.first}} ${{event.last}}`); break; }}
-        const pinned = await connect({{...options, expect: '{handshake()['client_fingerprint']}'}});
-        said.push(await pinned.call('cards', 'page', {{}}).catch((error) => error.message.includes('full fingerprint')));
+        const pinned = await connect({{...options, expect: '{pin_without_defaults()}'}});
+        said.push(await pinned.call('cards', 'page', {{}}).catch((error) => error.message.includes('does not cover')));
         console.log(JSON.stringify(said));
         client.close();
         pinned.close();''', encoding='utf-8')

@@ -63,16 +63,10 @@ def assert_described(texts: list[str], *source: object) -> None:
 
 
 def native() -> None:
-    """descriptions in C reach the page, the document and a terminal; a pipe still gets one line for each call"""
+    """descriptions in C reach the page, the document and the list of calls"""
     assert_described(OF_ZOO, organism_file('zoo'), '--program', ZOO)
     assert json.loads(does('services', 'zoo', '--program', ZOO, '--json'))['about'] == OF_ZOO[0]
-    ran = run('call', 'first')
-    assert len(ran.out.splitlines()) == 3 and OF_ZOO[1] not in ran.out and OF_ZOO[1] in ran.err, ran
-    ours, theirs = os.openpty()
-    subprocess.run([PROGRAM, 'call', 'first'], stdout=theirs, check=True, timeout=PATIENCE)
-    with open(ours) as terminal:
-        assert [terminal.readline().strip() for _ in range(2)][1] == OF_ZOO[1]
-    os.close(theirs)
+    assert does('call', 'first').splitlines()[1].strip() == OF_ZOO[1]
 
 
 def python() -> None:
@@ -129,11 +123,12 @@ def python_module() -> None:
 def hostile() -> None:
     """a stranger's descriptions stay text on the page, in a terminal and in the document, and enter no example"""
     publish_hostile()
-    listing, page = run('call', 'hostile').err, page_of('hostile')
+    listing, page = run('call', 'hostile').out, page_of('hostile')
     texts, paths = shown('hostile', 'about'), load('hostile/openapi.json')['paths']
     assert set(MARKUP) < set(texts) and all(text.isprintable() and len(text.encode()) <= 1000 for text in texts), texts
     assert re.findall(r'href="(.*?)"', page) == ['zoo.json'] * 2 and '<script' not in page and '<img' not in page
-    assert listing.count('\n') == 2 + len(MARKUP + CONTROLS) and listing.replace('\n', '').isprintable(), listing
+    assert len(re.findall('(?m)^(?!command |query ).', listing)) == 2 + len(MARKUP + CONTROLS)
+    assert listing.replace('\n', '').isprintable(), listing
     for i in range(len(MARKUP + CONTROLS)):
         assert f'coalition call zoo.json zoo Say{i}' in shown('hostile', 'example')
         description = paths[f'/v1/zoo/calls/Say{i}']['post']['description']

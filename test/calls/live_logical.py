@@ -133,7 +133,7 @@ def wrong_texts() -> None:
     assert ran.status == 2 and 'in quotes, like "1.50"' in ran.err, ran
     assert 'has no amount' in call('echo', {'invoice': {'due': '2027-01-05', 'sent': ROWS[0]['sent']}}).err
     listed = must('call', 'site')
-    assert 'Add {id:uuid,invoice:{amount:decimal(2),due:date,sent:datetime' in listed and '__' not in listed, listed
+    assert 'add {id:uuid,invoice:{amount:decimal(2),due:date,sent:datetime' in listed and '__' not in listed, listed
     assert 'a UUID' in call('add', {'id': IDS[0].replace('-', ''), 'invoice': ROWS[0]}).err
 
 
@@ -197,13 +197,13 @@ def http_and_mcp() -> None:
 
 
 def pins() -> None:
-    """a handshake with other places does not have the client fingerprint"""
+    """a handshake with other places does not have the pin"""
     text = Path('site/handshake.json').read_text(encoding='utf-8')
-    pin, marker = json.loads(text)['client_fingerprint'], 'tip:{decimal__times_1e2'
+    pin, marker = json.loads(text)['pin'], 'tip:{decimal__times_1e2'
     assert marker in text
     for n, forgery in enumerate(('tip:{decimal__times_1e4', 'tip:{cents')):
         Path(f'forged{n}.json').write_text(text.replace(marker, forgery), encoding='utf-8')
-        assert 'does not have the expected fingerprint' in call('opens', {}, '--expect', pin, site=f'forged{n}.json').err
+        assert 'does not have the expected pin' in call('opens', {}, '--expect', pin, site=f'forged{n}.json').err
     assert call('opens', {}, '--expect', pin).status == 0
 
 

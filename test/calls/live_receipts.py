@@ -40,7 +40,7 @@ def total(account: str = 'ann') -> int:
 
 def checked(proof: str, *options: object, trust: str = 'site', status: int = 0) -> Any:
     assert (ran := run('check', 'proof', proof, '--trust', trust, *options, '--json')).status == status, ran
-    return json.loads(ran.out) if ran.out else ran.err
+    return ran.err if (printed := json.loads(ran.out)).keys() == {'error'} else printed
 
 
 def checked_text(proof: str) -> Any:

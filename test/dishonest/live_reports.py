@@ -49,7 +49,7 @@ def healthy(h: Hosts) -> None:
     assert seen['view_leader'] == seen['roster'][(seen['view'] - 1) % 4]
     assert {row['host_name'] for row in seen['turns']} == set(h.nodes)
     assert re.search(r'Simplex; it takes 2 to stop it; view \d+, led by host\d', must('status', FILE, '-v'))
-    assert 'Simplex' not in must('status', FILE) + must('committee', FILE)
+    assert 'ordering: Simplex' in must('committee', FILE)
     assert len(flagged(h, 'leads_view')) == 1
 
 

@@ -5,7 +5,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from frame import PROGRAM, ROOT, main, on_terminal, refused, run, write
+from frame import PROGRAM, ROOT, main, refused, run, write
 from tap import until
 
 POLL = Path(ROOT, 'examples/poll.py').read_text()
@@ -86,11 +86,10 @@ def writes_wait(folder):
 
 
 def names_of_calls(folder):
-    """a terminal and an error show a call as its author named it, and a pipe as it is published"""
+    """the list and an error show a call as its author named it"""
     write(folder, 'poll.py', POLL.replace('def vote(', 'def give_back('))
     with starting(folder, 'poll.py', '--dir', 'run'):
-        assert 'command  GiveBack {' in run('call', 'run', *WAIT, cwd=folder)[1]
-        assert 'command  give_back {' in on_terminal('call', f'{folder}/run')
+        assert 'command  give_back {' in run('call', 'run', *WAIT, cwd=folder)[1]
         refused(2, 'it has: give_back', 'call', 'run', 'poll', 'giveaway', cwd=folder)
         refused(2, 'the call is: give_back {', 'call', 'run', 'give_back', '{}', cwd=folder)
 

@@ -42,7 +42,7 @@ def bad_corpus():
         status, out, err = program.run(command, name, '--json', cwd=os.path.join(HERE, 'bad'))
         warns = message.startswith('warning: ')
         lines = [s for s in err.splitlines() if warns or not s.startswith('warning: ')]
-        assert (status, out != '', lines) == (0 if warns else 2, warns, [message]), (name, status, out, lines, message)
+        assert (status, 'error' not in json.loads(out), lines) == (0 if warns else 2, warns, [message]), (name, status, out, lines, message)
 
 
 HEAD = 'schema_version = 1\ninstance_name = "bad"\n'
@@ -53,7 +53,7 @@ def refused(folder, content, part, name='made.toml'):
     with open(path, 'wb') as f:
         f.write(content if isinstance(content, bytes) else content.encode())
     status, out, lines = run('freeze', path, '--json')
-    assert status == 2 and out == '' and len(lines) == 1, (status, lines, content[:80])
+    assert status == 2 and list(json.loads(out)) == ['error'] and len(lines) == 1, (status, lines, content[:80])
     assert lines[0].startswith(path + ':') and part in lines[0], (lines, part)
 
 
@@ -333,7 +333,9 @@ def random_files():
 def verified(folder, *args):
     status, out, lines = run('verify', *args, '--json', cwd=folder)
     assert lines == [], lines
-    return status, without_warnings(out)
+    got = without_warnings(out)
+    assert (got.pop('error', None) is None) == (status == 0), out
+    return status, got
 
 
 def verify_command():

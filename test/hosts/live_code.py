@@ -185,7 +185,7 @@ def source_named(_):
 def reports(_):
     """status, doctor and the page name the module in force, and doctor warns only of the engine"""
     short = hashes['poll'][:16]
-    assert f'runs the WebAssembly module {short}' in west.does('status', 'node')
+    assert f'runs the WebAssembly module {short}' in west.does('status', '-v', 'node')
     until(lambda: ['uses Wasmtime 48' in f['what'] for f in west.facts('doctor', 'node')['findings'] if f['verdict'] == 'warning'] == [True] * 4,
           "a warning of each host's engine, and no other")
     assert short in west.does('doctor', 'node')

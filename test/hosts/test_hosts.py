@@ -84,9 +84,9 @@ def founding(hosts):
 def refusals(hosts):
     """a stranger's read is no refusal, and its write is one"""
     north = hosts['a.example']
-    assert 'refused (' not in north.run('coalition get berths.toml 7; coalition status berths.toml')
+    assert 'refused (' not in north.run('coalition get berths.toml 7; coalition status -v berths.toml')
     north.run('coalition put berths.toml 7 Gull', status=1)
-    north.run('coalition status berths.toml', 'refused (1): clause 0 Listed')
+    north.run('coalition status -v berths.toml', 'refused (1): clause 0 Listed')
 
 
 def confined(hosts):

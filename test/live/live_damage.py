@@ -56,7 +56,7 @@ class Scene:
 
     def atlas(self):
         """(what was put away, the component) of the nodes that answer."""
-        nodes = json.loads(run('status', self.file, '--json').out or '{"nodes":[]}')['nodes']
+        nodes = json.loads(run('status', self.file, '--json').out).get('nodes', [])
         return [(n['damaged'], c) for n in nodes if 'components' in n
                 for c in n['components'] if c['component'] == 'atlas']
 

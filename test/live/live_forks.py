@@ -46,11 +46,11 @@ def restore(c, host, source):
 
 def judge(c, *words):
     ran = c.wan.run('desk', PROGRAM, 'check', 'conflict', '--trust', c.file, '--json', *words)
-    return ran.status, json.loads(ran.out) if ran.out else {'error': ran.err}
+    return ran.status, json.loads(ran.out) | ({'error': ran.err} if ran.status != 0 else {})
 
 
 def named(c):
-    ran = c.run('desk', 'status', '--timeout', 3)
+    ran = c.run('desk', 'status', '-v', '--timeout', 3)
     lines = [line for line in ran.out.splitlines() if 'conflict' in line]
     return [h for h in c.hosts if ran.status == 1 and any(c.peer[h] in line for line in lines)]
 

@@ -129,7 +129,7 @@ def resting(up):
     def atlas():
         return next(s for s in ask('status', up.file)['spanned'] if s['component'] == 'atlas')
     def rests():  # with a newest certificate that is old
-        said, line = atlas(), next(s for s in run('status', up.file)[1].splitlines()
+        said, line = atlas(), next(s for s in run('status', '-v', up.file)[1].splitlines()
                                    if s.startswith('module   atlas'))
         return (time.time() * 1000 - said['certified_ms'] > 3000 and said['lag_ms'] == 0 and
                 said['why'] == '' and line.endswith('nothing waits for a certificate'))

@@ -1,6 +1,4 @@
-"""What a stop costs, and the status of seven hosts on a terminal."""
-import os
-import pty
+"""What a stop costs, and the status of seven hosts."""
 import re
 import subprocess
 
@@ -11,28 +9,14 @@ from tap import PATIENCE, play, until
 NAMES = 'north', 'south', 'east', 'west', 'five', 'six', 'seven'
 
 
-def screen(*words: str) -> list[str]:
-    ours, theirs = pty.openpty()
-    said = b''
-    with subprocess.Popen([PROGRAM, *words], stdout=theirs), os.fdopen(ours, 'rb', buffering=0) as terminal:
-        os.close(theirs)
-        try:
-            while part := terminal.read(65536):
-                said += part
-        except OSError:  # the program has ended
-            pass
-    return said.decode().splitlines()
-
-
 def healthy(h: Hosts) -> None:
-    """the status of seven healthy hosts fits a screen of 24 by 80, and has the details in a pipe"""
+    """the status of seven healthy hosts fits a screen of 24 by 80, and --verbose has the details"""
     h.found(list(NAMES), '--quorum', 'two-thirds')
     put('first')
-    lines = screen('status', 'north')
+    lines = must('status', 'north').splitlines()
     assert sum(1 + (len(line) - 1) // 80 for line in lines) <= 23, lines
     assert '7 of 7 members answered and vote' in lines[0] and all(any(line.startswith(f'node {name} ') for line in lines) for name in NAMES), lines
-    assert all(text.count('election timeout') + text.count('members, ') >= len(NAMES)
-               for text in (must('status', 'north'), '\n'.join(screen('status', 'north', '--verbose'))))
+    assert must('status', 'north', '--verbose').count('members, ') >= len(NAMES)
     assert 'may stop now' in must('committee', '--may-stop', 'north')
 
 
@@ -42,7 +26,7 @@ def spare_hosts(h: Hosts) -> None:
     assert run('committee', FILE).status == 1
     answer = until(lambda: (got := ask('committee', '--may-stop', 'north'))['may_stop'] and got, 'the verdict')
     assert [(c['needed'], c['others'], [a['host_name'] for a in c['absent']]) for c in answer['committees']] == [(5, 5, ['seven'])], answer
-    assert any('seven' in line and 'does not answer' in line for line in screen('status', 'north', '--timeout', '2'))
+    assert any('seven' in line and 'does not answer' in line for line in run('status', 'north', '--timeout', '2').out.splitlines())
     assert run('committee', '--may-stop', 'seven', '--timeout', 1).status == 3
 
 

@@ -44,7 +44,7 @@ def admitted(up, folder):
     for node in nodes(up):
         assert [i['fresh'] for i in node['issuers']] == [False], node['issuers']
         assert len(node['tickets']) == 1 and node['tickets'][0]['expires_ms'] > node['unix_ms']
-    text = until(lambda: (t := checked('status', up.file)).count(
+    text = until(lambda: (t := checked('status', '-v', up.file)).count(
         'no fresh revocation list') == MEMBERS and t, 'all to answer')
     assert 'refused (' in text and 'the peer shows no ticket' in text, text
 

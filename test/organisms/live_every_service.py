@@ -21,7 +21,7 @@ from four_hosts_bed import OPERATOR, OWNERS, WAIT, draft, four_hosts
 from hosts_bed import ask, must
 from node_bed import toml, toml_lines
 from oracle_bed import PAIR, constant, pair
-from program import ROOT, run
+from program import ROOT, results, run
 from tap import PATIENCE, note, play, until
 
 import coalition
@@ -58,8 +58,8 @@ class Unverified(NamedTuple):
 def tail(role, stream, wanted):
     """Waits for a new item that fits."""
     def fits():
-        out = run('get', FILE, '-c', role, '--stream', stream, '-n', 2, '--json', '--timeout', 15).out.splitlines()
-        return len(out) == 2 and wanted(json.loads(out[-1]))
+        out = results(run('get', FILE, '-c', role, '--stream', stream, '-n', 2, '--json', '--timeout', 15).out)
+        return len(out) == 2 and wanted(out[-1])
     until(fits, f'an item of {role}')
 
 

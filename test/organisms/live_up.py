@@ -76,7 +76,7 @@ def oracle(folder):
             tick = facts('get', up.file, '-c', 'oracle.example', '--stream', 'EUR/USD', '--oldest', '-n', 1, *WAIT)
             assert (tick['pair'], tick['price']) == ('EUR/USD', '1.10000'), tick
             assert tick == facts('get', up.organism('oracle.example'), '--stream', 'EUR/USD', '--oldest', '-n', 1, *WAIT)
-            until(lambda: re.search(r'driver +observed [1-9]', run('status', up.file)[1]), 'its status')
+            until(lambda: re.search(r'driver +observed [1-9]', run('status', '-v', up.file)[1]), 'its status')
     refused(2, 'service oracle, which takes no', 'put', up.organism('oracle.example'), '--map', 'latest', 'k', 'v')
     refused(2, '`coalition atlas publish`', 'del', up.file, '--component', 'atlas', 'k')
     source = toml(up.organism('oracle.example'))['content']['sources'][0]

@@ -2,17 +2,15 @@
 """Whose agent a name is, whether it was removed, and whether its key changed: in MCP, Python, a terminal and the page.
 SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
 import asyncio
-import contextlib
 import json
 import os
-import pty
 import subprocess
 import sys
 
 from browser_bed import chromium
 from check_page import browser
 from owner_bed import Page, join_alice_and, mandate
-from program import PROGRAM, run
+from program import run
 from stock import node_env
 from tap import PATIENCE, Missing, play, until
 from team_bed import running_team
@@ -64,17 +62,6 @@ def listed(team, name):
     return next(m for m in team.ask('society', 'members', 'team')['members'] if (m['name'], m['role']) == (name, 'agent'))
 
 
-def on_terminal(team, *words):
-    reader, writer = pty.openpty()
-    text = b''
-    with subprocess.Popen([PROGRAM, *words], cwd=team.folder, stdin=subprocess.DEVNULL, stdout=writer):
-        os.close(writer)
-        with contextlib.suppress(OSError):  # the program has closed the terminal
-            while chunk := os.read(reader, 4096):
-                text += chunk
-    os.close(reader)
-    return text.decode()
-
 
 def sponsor(team):
     """every answer that names a guest's agent names the guest too"""
@@ -95,8 +82,7 @@ def sponsor(team):
         assert marks(bob.fails('stale', 'hold', names=['src/a.c']), 'held_by') == own
     assert (marks(seen(team, 'eve')), marks(seen(team, 'alice'))) == ({}, {'sponsor': 'founder'})
     assert [(m.get('invited_by'), m.get('owner')) for m in (listed(team, 'eve'), listed(team, 'helper'))] == [('founder', None), ('eve', 'eve')]
-    assert 'invited by: founder' in on_terminal(team, 'society', 'members', 'team')
-    assert 'invited by' not in team.does('society', 'members', 'team')
+    assert 'invited by: founder' in team.does('society', 'members', 'team')
 
 
 def commit_hook(team):
@@ -132,7 +118,7 @@ def removal(team):
     gone = {'sponsor': 'eve', 'state': 'removed'}
     mail = [x for x in do(team, 'bob', 'wait', '--after', '0.0.0')['items'] if x['news'] == 'mail']
     assert [marks(x) for x in mail] == [gone, {'state': 'removed'}, {'state': 'removed'}], mail
-    assert 'by helper (agent of eve, removed)' in on_terminal(team, 'agent', 'do', 'bob', 'tasks')
+    assert 'by helper (agent of eve, removed)' in team.does('agent', 'do', 'bob', 'tasks')
     assert marks(do(team, 'bob', 'take_task'), 'by') == gone
 
 

@@ -8,13 +8,13 @@ Speaks TAP.
 import base64
 import hashlib
 import hmac
-import json
 import os
 import threading
 import time
 
 import frame
 from frame import facts, refused, run, write
+from program import results
 
 GOOD = '''{:process 1, :type :invoke, :f :write, :value 4}
 {:process 2, :type :invoke, :f :read, :value nil}
@@ -38,7 +38,7 @@ def history(folder):
     fact = facts('check', 'history', bad, *MODEL, status=1)
     assert fact['verdict'] == 'refused' and fact['operations'] == 3 and fact['line'] == 6, fact
     status, out, _ = run('check', 'history', good, bad, *MODEL, '--json')
-    lines = [json.loads(line) for line in out.splitlines()]
+    lines = results(out)
     assert status == 1 and [f['verdict'] for f in lines] == ['ok', 'refused'], (status, lines)
     status, out, _ = run('check', 'history', bad, *MODEL)
     assert status == 1 and 'refused, 3 operations' in out and 'line 6: no order' in out, out
@@ -120,7 +120,7 @@ def tdx(folder):
     fact = facts('check', 'tdx', bad, '--root', root, *AT, status=1)
     assert fact['verdict'] == 'refused' and fact['chain'] == 'ok' and 'header and body' in fact['reason'], fact
     status, out, _ = run('check', 'tdx', path, bad, '--root', root, *AT, '--json')
-    assert status == 1 and [json.loads(x)['verdict'] for x in out.splitlines()] == ['ok', 'refused'], out
+    assert status == 1 and [o['verdict'] for o in results(out)] == ['ok', 'refused'], out
     fact = facts('check', 'tdx', forged(3)[0], '--root', root, *AT)
     assert fact['verdict'] == 'ok' and fact['tee'] == 'sgx' and fact['mr_td'] is None, fact
     fact = facts('check', 'tdx', write(folder, 'poem', 'a poem\n'), status=1)

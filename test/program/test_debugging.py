@@ -41,9 +41,9 @@ def output_and_fuel(folder):
     assert printed(('é', 2**40)) == ['é' * 2048, '(further output is omitted)']
     assert printed(('\n', 2000)) == [''] * 1000 + ['(further lines are omitted)']
     quiet = check(file, ('x', 100))
-    assert len(quiet.stdout.splitlines()) == 3 and 'output of' not in quiet.stderr, quiet
+    assert 'output of' not in quiet.stdout + quiet.stderr, quiet
     few, many = (json.loads(check(file, ('x', n), ('x', 1), options=['--json']).stdout)['fuel']['Act'] for n in (1, 100))
-    assert few + 99 * 100 < many and re.search(rf'Act +{many}\n', quiet.stderr), (few, many, quiet)
+    assert few + 99 * 100 < many and re.search(rf'Act +{many}\n', quiet.stdout), (few, many, quiet)
     assert 'raise `fuel`' in check(file, ('', 2**40)).stderr
 
 

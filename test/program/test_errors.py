@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Errors as data: `--json=errors`, and that an author's words decide nothing in a command, `up` or `doctor`.
+"""Errors as data: `--json`, and that an author's words decide nothing in a command, `up` or `doctor`.
 
   test_errors.py PROGRAM
 
@@ -15,7 +15,7 @@ from pathlib import Path
 
 import frame
 import program
-from frame import until, write
+from frame import on_terminal, until, write
 from program import Up
 
 STOCK = program.PROGRAM
@@ -52,9 +52,9 @@ LATER_REVISION = 'the group works by revision 2 of shop; this build knows revisi
 
 
 def error_of(status, *args, cwd=None):
-    got, out, err = program.run(*args, '--json=errors', cwd=cwd)
+    got, out, err = program.run(*args, '--json', cwd=cwd)
     assert got == status, (args, got, out, err)
-    error = json.loads(out.splitlines()[-1])['error']
+    error = json.loads(out)['error']
     assert error['message'] in err and ('words' in error) == (error['cause'] == 'rule'), (error, err)
     return error
 
@@ -74,16 +74,39 @@ def start_shop(folder):
 
 
 def every_command(folder):
-    """every command takes --json=errors, and plain --json still prints nothing for an error"""
+    """every command takes --json, in any spelling, and then prints its error as JSON"""
     names = re.findall(r'(?m)^  (.+?)  ', program.run('help', '--all').out)
     assert len(names) > 300
     for line in [f'{name} --nonsense' for name in names if name != 'version'] + ['nonsense', 'key show absent', 'atlas list absent', 'agent do absent nonsense']:
         assert verdict(2, *line.split(), cwd=folder) == ('invalid', 'no'), line
-    assert program.run('status', 'absent', '--json', cwd=folder)[:2] == (2, '')
+    for line in 'status absent', 'atlas list absent':
+        ran = {program.run(*line.split(), *spelling.split(), cwd=folder) for spelling in ('--json', '--json=errors', '-j', '--js', '-o json')}
+        assert len(ran) == 1 and json.loads(ran.pop().out)['error']['cause'], (line, ran)
+    assert program.run('collection', 'lock', 'absent', 'x', 'cell', 'x', 'tool', '--json', cwd=folder)[:2] == (2, '')  # the tool's option
     assert program.run('version', '--json=errors') == program.run('version', '--json')
     assert program.run('get', 'absent', '--', '--json=errors', cwd=folder)[:2] == (2, '')
     unknown = error_of(2, 'organism', write(folder, 'x.toml', HEAD + 'name = "x"\n[content]\ntype = "x"\n'))
     assert unknown['cause'] == 'unknown_content' and 'name it with --program' in unknown['message'], unknown
+
+
+def reports(folder):
+    """a report that ends in a failure stays one object, and after several the error has its own line"""
+    file, proof = write(folder, 'x.toml', 'schema_version = 1\ninstance_name = "x"\n'), write(folder, 'proof.json', '{}')
+    for words, key in (('verify', file, '0' * 64), 'differences'), (('check', 'merkle', proof), 'verdict'):
+        ran = program.run(*words, '--json')
+        assert ran.status == 1 and json.loads(ran.out).keys() >= {key, 'error'}, ran
+    lines = program.run('check', 'merkle', proof, proof, '--json').out.splitlines()
+    assert ['error' in json.loads(line) for line in lines] == [False, False, True], lines
+
+
+def terminal(folder):
+    """a terminal and a pipe get the same words"""
+    assert program.run('agent', 'new', 'ann', '-o', f'{folder}/ann').status == 0
+    with Up(folder, write(folder, 'notes.toml', NOTES)) as up:
+        for words in (('status', up.dir), ('status', '--node', f'{up.dir}/{next(iter(up.members))}'), ('committee', up.dir, '--wait'),
+                      ('handshake', up.file, '-o', f'{folder}/site'), ('agent', 'stop', f'{folder}/ann')):
+            until(lambda words=words: set(re.findall('[a-z]{3,}', re.sub('[0-9a-f]{8,}', '', on_terminal(*words)))) ==
+                  set(re.findall('[a-z]{3,}', re.sub('[0-9a-f]{8,}', '', program.run(*words).out))), f'the same from {words}')
 
 
 def applied(folder):
@@ -93,6 +116,7 @@ def applied(folder):
         assert verdict(1, 'get', up.dir, 'absent') == ('not_found', 'no')
         assert verdict(1, 'collection', 'txn', up.dir, 'notes', *'--if map notes absent a --else map notes put c d'.split())[1] == 'yes'
         assert program.run('get', up.dir, 'c').out == 'd\n'
+        assert all(json.loads(program.run('get', up.dir, *key, '--json').out)['time_ms'] > 0 for key in ([], ['c']))
         for member in up.members:
             up.signal(member, signal.SIGSTOP)
         for words in (['put', up.dir, 'a', 'c'], ['del', up.dir, 'a']):
@@ -157,4 +181,4 @@ def without_majority(folder):
         assert (error['cause'], error['applied']) == ('canceled', 'maybe'), error
 
 
-frame.main(every_command, applied, words, unanswered, without_majority)
+frame.main(every_command, reports, terminal, applied, words, unanswered, without_majority)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every command that reads a handshake as a client takes its client fingerprint.
+"""Every command that reads a handshake as a client takes its pin.
 
   test_expect.py PROGRAM
 
@@ -11,10 +11,7 @@ import os
 import re
 import shlex
 import shutil
-import signal
 import socket
-import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -22,14 +19,12 @@ import coalition
 import frame
 import program
 from frame import ROOT, facts
-from tap import PATIENCE
 
-WARNING = 'warning: the expected fingerprint covers no keys'
-REFUSED = 'check that you expect the client fingerprint'
-REFUSE_PLAIN = {'get', 'history', 'put', 'del', 'call', 'check proof'}
+REFUSED = 'does not have the expected pin'
+KEYLESS = 'ask the operator for the pin, which `coalition handshake` prints'
 GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these exit with 1
 
-# The commands that connect, and take no client fingerprint.
+# The commands that connect, and take no pin.
 EXEMPT = {
     'its operator names a file of its own': ['up', 'deploy', 'rotate', 'upgrade', 'retire', 'bridge sweep', 'bridge retire',
                                              'searcher promote'],
@@ -117,21 +112,8 @@ def line(words, file, pin):
     return [*words[:end], '--expect', pin, *words[end:]]
 
 
-def first_message(words):
-    """What it says of its pin, or all that it says. Many commands would go on for ever."""
-    said = ''
-    with subprocess.Popen(['timeout', str(PATIENCE), frame.PROGRAM, *words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                          stderr=subprocess.PIPE, text=True, start_new_session=True) as process:
-        for said_line in process.stderr:
-            said += said_line
-            if WARNING in said:
-                os.killpg(process.pid, signal.SIGKILL)
-                break
-    return said
-
-
 def test_every_client_command(folder):
-    """swapped hosts or a swapped operator are refused under the client fingerprint, and pass with a warning under the plain one"""
+    """swapped hosts or a swapped operator are refused under the pin, and the fingerprint is refused as a pin"""
     bed, exempt = Bed(folder), {name for names in EXEMPT.values() for name in names}
     clients = {name: page for name, page in pages() if options(page) & {'--ticket', '--expect'} and name not in exempt}
     assert len(clients) > 100, sorted(clients)
@@ -141,13 +123,11 @@ def test_every_client_command(folder):
             return f'{name}: it connects, but has no --expect and is not in EXEMPT'
         file = 'signer' if name.startswith('signer ') else 'site'
         words, own = bed.row(name, clients[name]), bed.facts[file]
-        for forged in f'{file}-hosts.json', f'{file}-operator.json':
-            ran = program.run(*line(words, forged, own['client_fingerprint']))
-            if (ran.status, ran.out) != (1 if name in GATEWAY else 2, '') or REFUSED not in ran.err:
+        for path, pin, why in ((f'{file}-hosts.json', own['pin'], REFUSED), (f'{file}-operator.json', own['pin'], REFUSED),
+                               (f'{file}.json', own.get('coalition_id') or own['organism_id'], KEYLESS)):
+            ran = program.run(*line(words, path, pin))
+            if (ran.status, ran.out) != (1 if name in GATEWAY else 2, '') or why not in ran.err or own['pin'] in ran.err:
                 return f'{words}: {ran}'
-        said = first_message(line(words, f'{file}-hosts.json', own.get('coalition_id') or own['organism_id']))
-        if ('ask the operator for the client fingerprint' not in said or (WARNING in said) == (name in REFUSE_PLAIN)):
-            return f'{words}: {said}'
         return None
 
     with ThreadPoolExecutor(2) as pool:
@@ -157,25 +137,23 @@ def test_every_client_command(folder):
 
 
 def test_the_right_pin_is_silent(folder):
-    """the client fingerprint passes without a warning, and the plain one changes neither output nor status"""
+    """the pin and the trust fingerprint pass"""
     own = Bed(folder).facts['site']
-    words = 'atlas', 'list', 'site.json', '--timeout', '100ms'
-    client, plain = (program.run(*words, '--expect', own[key]) for key in ('client_fingerprint', 'coalition_id'))
-    assert (client.status, client.out) == (plain.status, plain.out) == (3, ''), (client, plain)
-    assert 'fingerprint' not in client.err and WARNING in plain.err
-    assert own['client_fingerprint'] not in plain.err  # a forger would have chosen it
+    for pin in own['pin'], facts('trust', 'export', 'site.json')['fingerprint']:
+        ran = program.run('atlas', 'list', 'site.json', '--timeout', '100ms', '--expect', pin)
+        assert ran.status == 3 and 'pin' not in ran.err.split(), ran
     for words in ('bind', 'site.json', 'signer.json'), ('signer', 'request', 'signer.json', 'site.json', '--text', 'x'):
-        assert 'pins one file' in program.run(*words, '--expect', own['client_fingerprint']).err
+        assert 'pins one file' in program.run(*words, '--expect', own['pin']).err
     assert program.run('help', '--check', 'market', 'bid', 'f', '--lot', 'x', '--e', '1:1', '--key', 'k').status == 0
 
 
-def test_a_running_gateway_warns(folder):
-    """each client of a shared gateway gets the warning once"""
+def test_a_running_gateway_refuses(folder):
+    """a shared gateway that runs already refuses the fingerprint too"""
     own = Bed(folder).facts['site']
     try:
-        for pin, count in ('coalition_id', 1), ('coalition_id', 1), ('client_fingerprint', 0):
+        for pin, status in ('pin', 0), ('coalition_id', 1):
             ran = program.run('mcp', 'site.json', '--home', 'home', '--expect', own[pin])
-            assert (ran.status, ran.err.count(WARNING)) == (0, count), ran
+            assert (ran.status, KEYLESS in ran.err) == (status, status != 0), ran
     finally:
         program.run('agent', 'stop', 'home')
 
@@ -192,22 +170,24 @@ def test_a_signers_own_file_is_covered(folder):
     for old in bed.hosts[0], bed.operator:
         signer['text'] = honest.replace(old, bed.stranger)
         Path('forged.json').write_text(json.dumps(own))
-        ran = program.run('signer', 'keys', 'forged.json', '--expect', own['client_fingerprint'], '--timeout', '100ms')
+        ran = program.run('signer', 'keys', 'forged.json', '--expect', own['pin'], '--timeout', '100ms')
         assert ran.status == 2 and 'does not cover the committee in the config of keys' in ran.err, ran
 
 
-def test_python_warns(folder):
-    """Python refuses a forged handshake under the client fingerprint, and warns once of the plain one, also under -W error"""
+def test_python_refuses(folder):
+    """Python refuses a forged handshake under the pin, and the fingerprint as a pin"""
     own = Bed(folder).facts['site']
-    script = ('import sys, coalition\nwith coalition.Agent() as agent:\n'
-              '    for _ in range(2): agent.bind_file(sys.argv[1], "keys", expect=sys.argv[2])')
-    for file, pin, expected in (('site.json', 'client_fingerprint', (0, 0, False)), ('site-hosts.json', 'coalition_id', (0, 1, False)),
-                                ('site-hosts.json', 'client_fingerprint', (1, 0, True))):
-        ran = subprocess.run([sys.executable, '-W', 'error', '-c', script, file, own[pin]], capture_output=True, text=True,
-                             timeout=PATIENCE, check=False)
-        assert (ran.returncode, ran.stderr.count(WARNING), REFUSED in ran.stderr) == expected, ran
+    with coalition.Agent() as agent:
+        agent.bind_file('site.json', 'keys', expect=own['pin'])
+        for file, pin, why in ('site-hosts.json', 'pin', REFUSED), ('site.json', 'coalition_id', KEYLESS):
+            try:
+                agent.bind_file(file, 'keys', expect=own[pin])
+            except coalition.MosaikError as e:
+                assert why in str(e), e
+            else:
+                raise AssertionError(f'{file} was accepted under its {pin}')
 
 
 if __name__ == '__main__':
-    frame.main(test_every_client_command, test_the_right_pin_is_silent, test_a_running_gateway_warns,
-               test_a_signers_own_file_is_covered, test_python_warns)
+    frame.main(test_every_client_command, test_the_right_pin_is_silent, test_a_running_gateway_refuses,
+               test_a_signers_own_file_is_covered, test_python_refuses)

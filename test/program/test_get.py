@@ -52,7 +52,7 @@ def compare_shapes(up: Up) -> None:
         refused(1, 'not there', *new, *key, *WAIT)
         version = change(up, shape, words)
         one = facts(*new, *key, *WAIT)
-        assert one.pop('version') == int(version)
+        assert one.pop('version') == int(version) and one.pop('time_ms') > 0
         listed = facts(*new, '--reaches', version, *WAIT)
         assert one in listed['entries'] and listed['version'] == int(version), (one, listed)
 
@@ -64,7 +64,7 @@ def shapes(folder: str) -> None:
         printed = {shape: text('get', up.dir, '--collection', shape) for shape in SHAPES}
         assert printed == {'map': 'a\t1\nb\t2\n', 'ordered': 'a\t1\nb\t2\n', 'vec': '0\tz\n1\ty\n', 'set': '9\n10\n',
                            'cell': 'held\n', 'once': 'first\n', 'queue': '3\tb\tearly\n7\ta\tlate\n'}, printed
-        assert facts('get', up.dir, '--map', 'map', *WAIT).keys() == {'entries', 'version'}
+        assert facts('get', up.dir, '--map', 'map', *WAIT).keys() == {'entries', 'version', 'time_ms'}
         refused(3, 'not at 99', 'get', up.dir, '--collection', 'vec', '--reaches', 99, '--timeout', 2)
         for shape in 'set', 'cell', 'queue':
             proof = Path(folder, 'proof')
@@ -141,7 +141,7 @@ def mistakes(folder: str) -> None:
         }.items():
             refused(2, part, 'get', up.dir, *line.split())
         for words in ('get', up.dir, '--stream', 'stream'), ('get', up.dir, '--collection', 'set'):
-            refused(2, 'does not have the expected fingerprint', *words, '--expect', '0' * 64)
+            refused(2, 'does not have the expected pin', *words, '--expect', '0' * 64)
 
 
 def unnamed(folder: str) -> None:

@@ -14,7 +14,7 @@ import re
 import subprocess
 
 import frame
-from frame import ROOT, facts, on_terminal, refused, run, write
+from frame import ROOT, facts, refused, run, write
 
 COMPLETE = os.path.join(ROOT, 'test', 'program', 'complete.toml')
 FEED = os.path.join(ROOT, 'test', 'files', 'good', 'feed.toml')
@@ -48,7 +48,7 @@ class Page(html.parser.HTMLParser):
 def handshake(path, folder, *more, status=0):
     """(missing, the JSON file, the page)"""
     said = facts('handshake', path, '-o', folder, *more, status=status)
-    assert said.keys() - {'unpinned'} == {'files', 'missing'} and len(said['files']) == 2
+    assert said.keys() - {'unpinned', 'pin', 'error'} == {'files', 'missing'} and len(said['files']) == 2
     page, text = said['files']
     assert page.endswith('.html') and text.endswith('.json')
     with open(text, encoding='utf-8') as f:
@@ -124,18 +124,18 @@ def taken_away(folder):
         assert 'not stated' in page.text and place in page.text
         assert handshake(path, folder, '--strict', status=1)[0] == [place]
     _, out, lines = run('handshake', path, '-o', folder)
-    assert out.endswith(f'not stated: {place}\n') and 'is optional' in lines[0], (out, lines)
+    assert f'not stated: {place}\n' in out and 'is optional' in lines[0], (out, lines)
     got, _, lines = run('handshake', path, '-o', folder, '--strict')
     assert got == 1 and lines[0].endswith(f'not stated, first {place}'), lines
 
 
 def shows_pin(folder):
-    """a terminal gets the client fingerprint, and a pipe only the files"""
-    files = facts('handshake', COMPLETE, '-o', folder)['files']
-    with open(files[1], encoding='utf-8') as f:
-        pin = json.load(f)['client_fingerprint']
-    assert f'client fingerprint: {pin}' in on_terminal('handshake', COMPLETE, '-o', folder)
-    assert run('handshake', COMPLETE, '-o', folder)[1].splitlines() == files
+    """a handshake has one pin, which the command prints"""
+    printed = facts('handshake', COMPLETE, '-o', folder)
+    with open(printed['files'][1], encoding='utf-8') as f:
+        stated = json.load(f)
+    assert stated['pin'] == printed['pin'] and not [key for key in stated if key.endswith('_fingerprint')]
+    assert run('handshake', COMPLETE, '-o', folder)[1].splitlines()[:3] == [*printed['files'], f'pin: {printed["pin"]}']
 
 
 def not_shipped(folder):

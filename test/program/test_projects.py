@@ -188,7 +188,7 @@ def shared_files(folder):
     assert form in text
     changed = json.loads(text.replace(form, form + f'\\"program\\":\\"{OTHER}\\",')) | {'program': OTHER}
     fetched = write(folder, 'handshake.json', json.dumps(changed))
-    assert 'Add' in run('call', fetched, 'jar')[1]
+    assert 'add {' in run('call', fetched, 'jar')[1]
     assert run('up', fetched, cwd=folder)[0] in (1, 2)
     assert not ran_other()
 

@@ -105,7 +105,7 @@ def run(*args, **options):
 
 
 def lines(*args, **options):
-    return [json.loads(line) for line in run(*args, '--json', **options).splitlines()]
+    return [o for o in map(json.loads, run(*args, '--json', **options).splitlines()) if list(o) != ['error']]
 
 
 def ask(*args, **options):
@@ -148,7 +148,7 @@ def together(*managers):
 
 
 def events(text):
-    return [json.loads(line) for line in text.splitlines(True) if line.startswith('{') and line.endswith('}\n')]
+    return [json.loads(line) for line in text.splitlines(True) if line.startswith('{') and not line.startswith('{"error":') and line.endswith('}\n')]
 
 
 @contextlib.contextmanager

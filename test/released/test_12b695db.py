@@ -222,7 +222,7 @@ def own_organism(program, third):
                 same_entries(f'the stock program reads the map {name}', 'site', '--map', name)
             same('the stream', lambda: lines('get', 'site', '-c', 'pledges', '--stream', 'added', '--oldest', '-n', f['added'], *WAIT))
             same('the published calls', lambda: lines('call', 'site', 'pledges'))
-            same('a query', lambda: ask('call', 'site', 'pledges', 'total', '{"name": "ann"}', *WAIT))
+            same('a query', lambda: ask('call', 'site', 'pledges', 'total', '{"name": "ann"}', *WAIT) | {'certified': False})  # as it was then
             with holds('revision 1 is in force: a total is refused that revision 0 allowed'):
                 assert 'the total is over the limit' in pledge('ann', 1, status=None).stderr
             with holds("an agent's mandate still allows its call, and a stored `once` does not act again"), Client('bob', 'site') as bob:

@@ -171,7 +171,7 @@ def mistakes(site: Site) -> None:
                                ('@127.0.0.1:', '@nowhere:', 'is not IP:PORT'),
                                ('relay = "http://', 'relay = "', 'expected a URL'),
                                ('file =', 'expect = "00"\nfile =', 'expect: expected 64 hex digits'),
-                               ('file =', f'expect = "{"1" * 64}"\nfile =', 'the file of another coalition')):
+                               ('file =', f'expect = "{"1" * 64}"\nfile =', 'does not have the expected pin')):
         path.write_text(good.replace(right, wrong))
         ran = gateway('show', path)
         assert ran.returncode == 1 and said in ran.stderr and str(path) in ran.stderr, (wrong, ran)

@@ -17,7 +17,6 @@ TERM = re.compile(r'(?<![\w/.-])(?:door|voice)s?(?![\w/(-]|\.\w)', re.I)  # not 
 QUOTED_NAME = re.compile(r'`[^`]*`|\\?"\w+\\?"')
 C_TOKEN = re.compile(r'''/\*.*?\*/|//[^\n]*|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\\n])*"\s*)+)''', re.S)
 FIXED = {
-    'no door runs',  # piped output of `agent stop`, which scripts may match
     'per_operator: this operator has %u of %u voices; dismiss one first',  # a state machine's refusals are hashed
 }
 

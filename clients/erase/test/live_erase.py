@@ -169,7 +169,7 @@ def gone(team):
     team.hosts['dave'].start()
     for name in 'zoe', 'kim':
         team.does('agent', 'run', name, '--background')
-    until(lambda: team.does('status', 'bob/coalition.toml').count('removed from this disk') == 6, "the hosts' status")  # the board's, and the workspace's for the traces
+    until(lambda: team.does('status', '-v', 'bob/coalition.toml').count('removed from this disk') == 6, "the hosts' status")  # the board's, and the workspace's for the traces
     assert leaks(team, 'dave-host') == []
     await_clean(team, 'zoe', 'kim')
     assert 'was erased' in do(team, 'kim', 'overview')['you']['queue']['items'][0]['why']

@@ -91,6 +91,7 @@ static int approvals_decide(struct coa_tool *t, const char *tool)
     json_t *item = NULL;
     int status = approvals_call(t, &item, tool, id);
 
+    t->reports = true;
     if (status == 0 && (t->json || web_has(item, "failure")))
         approvals_print(t, item);
     else if (status == 0)

@@ -363,12 +363,12 @@ static void invoke_print_tasks(struct coa_tool *t, const json_t *page)
     coa_tool_print_buf(t, &lines);
 }
 
-/* A terminal shows the message too, so it gets only what that leaves out. */
+/* Standard error has the message, so the text gets only what that leaves out. */
 static void invoke_print_answer(struct coa_tool *t, json_t *value)
 {
     json_t *rest = json_copy(json_object_get(value, "error")), *shown = json_copy(value);
 
-    if (rest != NULL && !t->json && isatty(STDOUT_FILENO)) {
+    if (rest != NULL && !t->json) {
         json_object_del(rest, "code");
         json_object_del(rest, "what");
         json_object_del(rest, "next");
@@ -384,10 +384,10 @@ static int invoke_report(const struct invocation *v, json_t *value)
     struct coa_tool *t = v->tool;
     json_t *error = json_object_get(value, "error");
 
+    t->reports = true;
     if (v->only != NULL && web_has(value, v->only) && !t->json)
         coa_tool_print(t, "%s", web_get_text(value, v->only));
-    else if (strcmp(v->name, "tasks") == 0 && web_has(value, "items") && !t->json &&
-             isatty(STDOUT_FILENO))
+    else if (strcmp(v->name, "tasks") == 0 && web_has(value, "items") && !t->json)
         invoke_print_tasks(t, value);
     else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once") ||
              web_has(error, "copy"))

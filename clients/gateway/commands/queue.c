@@ -115,6 +115,7 @@ static int queue_decide(struct coa_tool *t, const json_t *rows, bool retry)
     status = door_call_as_owner(t, &answer, retry ? "queue_retry" : "queue_drop",
                                 json_pack("{s:o}", "changes", ids));
     items = json_object_get(answer, "items");
+    t->reports = true;
     if (status == 0 && t->json)
         door_outline(t, answer);
     for (size_t i = 0; !t->json && i < json_array_size(items); i++) {

@@ -16,7 +16,6 @@
 #include "web/retry.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #define GATEWAY_TIMEOUT_MS 10000u
 #define CARD_BYTES_MAX (256u << 10)
@@ -160,9 +159,7 @@ static int service_stop(struct coa_tool *t)
     if (t->json)
         web_print(t, json_pack("{s:b}", "stopped", rv == 0));
     else
-        coa_tool_print(t, rv == 0                 ? "stopped"
-                          : isatty(STDOUT_FILENO) ? "no gateway is running"
-                                                  : "no door runs" /* scripts may match this */);
+        coa_tool_print(t, rv == 0 ? "stopped" : "no gateway is running");
     door_queue_warn_if_unsent(t, coa_tool_word(t, "HOME", 0));
     return 0;
 }
@@ -242,6 +239,7 @@ static int service_check_trial(struct coa_tool *t)
     struct door *d = NULL;
     int status = service_open(t, &d, o);
 
+    t->reports = true;
     if (status == 0)
         status = door_check_trial(d, t);
     door_close(d);
@@ -363,9 +361,9 @@ static int service_check_card(struct coa_tool *t)
 }
 
 #define HELP_HOME "--home: The agent directory"
-#define HELP_EXPECT_ANY                                                                          \
-    ("--expect: Exit with status 1 unless the handshake has this client fingerprint. A full or " \
-     "trust fingerprint works too, and a plain one with a warning")
+#define HELP_EXPECT_ANY                                                                         \
+    ("--expect: Exit with status 1 unless the handshake has this pin, which its operator gets " \
+     "from `coalition handshake`")
 #define HELP_WITH \
     "--with: Also read this organism file or agent directory; NAME=FILE gives it a name"
 #define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"

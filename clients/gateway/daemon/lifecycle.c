@@ -71,10 +71,10 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
     return rv;
 }
 
-/* A trust fingerprint does not cover the issuers' keys, so they are not believed under one. */
+/* A pin does not cover the issuers' keys, so they are not believed under one. */
 static int door_know_issuers(struct door *d, const char *expect, struct mk_fault *reterr)
 {
-    if (coa_file_pins_keys(&d->catalog.file, expect))
+    if (expect != NULL)
         return 0;
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }
@@ -212,8 +212,6 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         door_digest_coalition(d);
     if (rv == 0 && o->expect != NULL)
         rv = coa_file_expect(&d->catalog.file, mk_str_of(o->expect), o->file, reterr);
-    if (rv == 0)
-        d->pin_warning = coa_file_pin_warning(&d->catalog.file, o->expect);
     for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
         rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
     for (const char *const *text = o->through; rv == 0 && text != NULL && *text != NULL; text++)
@@ -257,8 +255,6 @@ void door_warn(const struct door *d, struct coa_tool *t)
         for (size_t k = 0; k < all[i].n; k++)
             coa_tool_note(t, "warning: %s", all[i].v[k].p);
     }
-    if (d->pin_warning != NULL)
-        coa_tool_note(t, "warning: %s", d->pin_warning);
 }
 
 void door_close(struct door *d)

@@ -216,10 +216,7 @@ int door_link_join(struct door_link *l, struct coa_tool *t, json_t *hello)
 {
     const char *home = door_setup_unpack(json_object_get(hello, "home"), &t->arena);
     int status = link_greet(l, t, home, hello);
-    const json_t *welcome = json_object_get(l->reply, "welcome");
 
-    if (status == 0 && web_has(welcome, "warning")) /* a gateway that we start warns by itself */
-        coa_tool_note(t, "warning: %s", web_get_text(welcome, "warning"));
     for (uint32_t pause_ms = 5, waited_ms = 0; status < 0; waited_ms += pause_ms) {
         if (waited_ms > DOOR_PATIENCE_MS || t->interrupted) {
             status = coa_tool_error(t, MK_EINUSE,

@@ -22,7 +22,6 @@
 #include "gateway/daemon/share.h"
 #include "gateway/daemon/upkeep.h"
 
-#include <internal/pin.h>
 #include <mosaik/cause.h>
 #include <mosaik/files.h>
 #include <mosaik/version.h>
@@ -132,7 +131,6 @@ static int sessions_connect(struct door_session *s, const json_t *hello, struct 
 
 static void sessions_hello(struct door_session *s, json_t *hello)
 {
-    const char *expect = door_setup_unpack(json_object_get(hello, "expect"), &s->tool.arena);
     const char *note = NULL;
     struct mk_fault fault;
     int rv = door_share_admit(s->share, &note, hello, &fault);
@@ -151,10 +149,9 @@ static void sessions_hello(struct door_session *s, json_t *hello)
     s->client.brief = json_is_true(json_object_get(hello, "brief"));
     s->client.call_tools = json_is_true(json_object_get(hello, "call_tools"));
     s->client.questions = web_get_number(hello, "questions");
-    door_channel_send(&s->channel, "welcome",
-                      json_pack("{s:b,s:s*,s:s*}", "secrets", s->share->door->broker != NULL,
-                                "note", note, "warning",
-                                coa_file_pin_warning(&s->share->door->catalog.file, expect)));
+    door_channel_send(
+        &s->channel, "welcome",
+        json_pack("{s:b,s:s*}", "secrets", s->share->door->broker != NULL, "note", note));
 }
 
 /* --- MCP -------------------------------------------------------------------------------------- */

@@ -127,7 +127,6 @@ struct door {
     void (*after_step)(struct door_call *c);
     /** Runs after each step of a call. False: its result must wait. */
     bool (*add_news)(struct door_call *c);
-    const char *pin_warning; /* static; NULL: it has no pin, or one that covers the keys */
 };
 
 #endif

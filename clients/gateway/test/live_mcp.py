@@ -33,10 +33,11 @@ def reads(bed):
             door.fails('not_found', 'verify', ref=ref)
         assert '1 to 50' in door.fails('argument', 'read', surface=PRICES, limit=1000)['what']
         assert door.call('say', {'once': 'a', 'text': 'b'})['error']['code'] == -32602
-    with Door(bed.file, '--expect', fingerprint.upper()) as door:
+    with Door(bed.file, '--expect', run('trust', 'export', bed.file, cwd=pathlib.Path(bed.file).parent).out.strip().upper()) as door:
         assert door.tool('verify', ref=tick['ref'])['items'][0]['untrusted'] == tick['untrusted']
-    status, out, err = run('mcp', bed.file, '--expect', '1' * 64)
-    assert (status, out) == (1, '') and fingerprint in err, err
+    for wrong, why in ('1' * 64, 'the expected pin'), (fingerprint, 'covers no keys'):
+        status, out, err = run('mcp', bed.file, '--expect', wrong)
+        assert (status, out) == (1, '') and why in err, err
 
 
 def outside_untrusted(value):

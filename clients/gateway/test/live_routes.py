@@ -382,9 +382,9 @@ def the_document_has_limits_and_3_1_has_typed_keys() -> None:
     assert old['servers'] == [{'url': '/'}, {'url': g.said['url']}]
     assert parameter(old, 'maps/counts', 'limit')['schema'] == {'type': 'integer', 'minimum': 1, 'maximum': 1000}
     assert parameter(old, 'calls/Add', 'Idempotency-Key')['schema']['maxLength'] == 255
-    assert parameter(old, 'maps/numbers/entry', 'key')['schema'] == {'type': 'string'}
-    assert parameter(new, 'maps/numbers/entry', 'key')['schema']['pattern'] == '^-?[0-9]+$'
-    assert parameter(new, 'maps/entry', 'from')['content']['application/json']['schema']['$ref'].endswith('/BirdsEntryKey')
+    for document in old, new:
+        assert parameter(document, 'maps/numbers/entry', 'key')['schema']['pattern'] == '^-?[0-9]+$'
+        assert parameter(document, 'maps/entry', 'from')['content']['application/json']['schema']['$ref'].endswith('/BirdsEntryKey')
     assert '"nullable"' in json.dumps(old) and '"nullable"' not in json.dumps(new) and '["object", "null"]' in json.dumps(new)
     checked('handshake', 'site', '-o', 'newer', '--openapi', '3.1')
     saved = json.loads(Path('newer/openapi.json').read_bytes())

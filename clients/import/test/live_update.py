@@ -158,7 +158,8 @@ def an_update_resumes_after_it_was_killed(team):
         assert any('of 400 notes' in line for line in process.stderr)
         process.kill()
     # The batch that was under way may still arrive, and the board then refuses what was planned before it.
-    report = json.loads(until(lambda: run('agent', 'import', 'alice', path, '--update', '--json', cwd=team.folder).out, 'an update'))
+    report = json.loads(until(lambda: (ran := run('agent', 'import', 'alice', path, '--update', '--json', cwd=team.folder)).status == 0 and ran.out,
+                              'an update'))
     assert 0 < report['updated'] < 400 and not report['left'], report
     assert all(r['status'] == 'closed' and r['priority'] == 1 and len(r['comments']) == 1 for r in exported(team, report).values())
 

@@ -75,7 +75,7 @@ def carried_out(*words, without=()):
     with subprocess.Popen([PROGRAM, 'rotate', *words, '--json', *WAIT], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as process:
         try:
-            proposal = next((e['text'] for e in map(json.loads, process.stdout) if e['event'] == 'proposed'), None)
+            proposal = next((e['text'] for e in map(json.loads, process.stdout) if e.get('event') == 'proposed'), None)
             assert proposal, process.stderr.read()
             shown = [agree(name, proposal) for name in OWNERS]
             out, err = process.communicate(timeout=4 * PATIENCE)

@@ -51,7 +51,7 @@ def rotate(owners, *words):
     with subprocess.Popen([PROGRAM, 'rotate', *words, '--json', *WAIT], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as process:
         try:
-            proposal = next((e['text'] for e in map(json.loads, process.stdout) if e['event'] == 'proposed'), None)
+            proposal = next((e['text'] for e in map(json.loads, process.stdout) if e.get('event') == 'proposed'), None)
             assert proposal, process.stderr.read()
             for name in owners:
                 agree(name, proposal)

@@ -167,7 +167,7 @@ def foreign(bed):
 
 
 def terminal(bed):
-    """a terminal shows one line for each task, and a pipe shows all fields"""
+    """a terminal and a pipe get one line for each task"""
     ours, theirs = pty.openpty()
     with open(ours, 'rb', buffering=0) as screen, open(theirs, 'wb', buffering=0) as tty:
         subprocess.run([PROGRAM, 'agent', 'do', 'tasks'], cwd=bed.ann.project, env=bed.ann.env, stdout=tty, check=True, timeout=PATIENCE)
@@ -176,7 +176,7 @@ def terminal(bed):
         while b'<end>' not in shown:
             shown += screen.read(4096)
     assert shown.count(b'\n') == 3 and b'2 of 2' in shown, shown
-    assert bed.ann.does('agent', 'do', 'tasks').count('\n') > 10
+    assert shown.decode().replace('\r', '').removesuffix('<end>') in bed.ann.does('agent', 'do', 'tasks')
 
 
 def reboot(bed):

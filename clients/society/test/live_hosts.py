@@ -54,7 +54,7 @@ def third(team):
         team.founder.says('has taken trust')
         post(bob, 'after')
     seated(team, 'carol', 'dave', folder='carol-host')
-    assert '2 of the 3 hosts' in team.does('society', 'members', 'team')
+    assert 'It takes 2 dishonest hosts to forge' in team.does('society', 'members', 'team')
     assert 'add another one' in team.does('host', 'remove', 'team', 'dave', status=1)
     team.join('late')
     assert team.does('committee', 'late/coalition.toml', '--wait').count('a minority may lie') == 4

@@ -128,15 +128,15 @@ def confirmation(team):
 
 
 def removal_is_said_once(team):
-    """a terminal shows a removed member the error once, with the admin's reason; a pipe gets all of it"""
+    """a removed member gets the error once, with the admin's reason, on a terminal and in a pipe"""
     team.join('gone')
     team.does('society', 'remove', 'team', 'gone', '--reason', 'The job is done')
     piped = run('agent', 'do', 'gone', 'post_task', 'More', cwd=team.folder)
-    assert piped.status == 1 and 'what: gone was removed' in piped.out, piped
+    assert piped.status == 1 and (piped.out + piped.err).count('was removed') == 1 and 'untrusted: The job is done' in piped.out, piped
     status, shown = on_terminal(team, '', 'agent do gone post_task More', with_output=True)
     assert status == 1 and shown.count('was removed') == 1 and 'untrusted: The job is done' in shown, shown
     team.does('agent', 'stop', 'gone')
-    assert 'no gateway is running' in on_terminal(team, '', 'agent stop gone', with_output=True)[1]
+    assert 'no gateway is running' in team.does('agent', 'stop', 'gone')
 
 
 def refused_restore(team):
@@ -150,7 +150,7 @@ def refused_restore(team):
     (back / 'mandate.toml').write_text('# mine\n')
     says(team, 1, '--accept-loss', 'restore', 'whole', 'back')
     assert [path.name for path in back.iterdir() if path.name != '.gitignore'] == ['mandate.toml']
-    ran = says(team, 0, 'kept 1; start back/node.toml without --found\n', 'restore', 'whole', 'back', '--accept-loss')
+    ran = says(team, 0, 'kept 1\n', 'restore', 'whole', 'back', '--accept-loss')
     assert '`coalition host start back`' in ran.err
 
 

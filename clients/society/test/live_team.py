@@ -35,7 +35,7 @@ def backlog(team):
         b.tool('finish_task', once='3', task=posted['ref'], result='Done')
         until(lambda: bob['peer'] in json.dumps(a.value('read', surface='names:names', key='bob')), 'the name')
     assert team.states() == {'alice': 'member', 'bob': 'member'}
-    assert "founder's word alone" in team.does('society', 'members', 'team')
+    assert "one host alone can forge" in team.does('society', 'members', 'team')
     assert 'founder' in team.does('society', 'members', 'bob')
 
 

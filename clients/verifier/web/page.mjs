@@ -44,13 +44,13 @@ function renderAnswer({caller, versions, query_hex: query, answer_hex: answer, r
   if (versions) return element('section', render(Object.fromEntries(versions.map(({surface, id, version}) => [surface ?? id, `version ${version}`]))));
   return element('section', render({caller, query, ...refusal === undefined ? {answer} : {refusal}}),
     element('p', 'A trust file cannot name queries or decode answers, so they are shown as hex. To read them, run ',
-      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect CLIENT_FINGERPRINT'), '.'));
+      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect PIN'), '.'));
 }
 
 function renderReceipt({sender, command_hex: command, answer_hex: answer, refusal}) {
   return element('section', render({sender, command, ...refusal === undefined ? {answer} : {refusal}}),
     element('p', 'A trust file cannot name commands or decode answers, so they are shown as hex. To read them, run ',
-      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect CLIENT_FINGERPRINT'), '.'));
+      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect PIN'), '.'));
 }
 
 function summary({items, range, answer, receipt}) {

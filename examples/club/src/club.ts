@@ -5,11 +5,11 @@ import {createContext, use} from 'react';
 
 import type {Organisms} from './organisms';
 
-declare const PIN: {expect: string; trust: string}; // from vite.config.js
+declare const PIN: string; // from vite.config.js
 export const PAGE = 20;
 
 export async function open() {
-  const client = await connect<Organisms>({handshake: '/site', ...PIN});
+  const client = await connect<Organisms>({handshake: '/site', expect: PIN});
   // One snapshot has all three maps as of one moment, so a balance never contradicts the list.
   const live = client.live('club', {
     members: {},

@@ -115,7 +115,7 @@ def native(folder):
     with Up(folder, file) as up, coalition.Agent() as agent:
         refused(1, 'no id covers its code', 'code', up.dir)
         refused(1, 'no id covers its code', 'get', up.dir, 'current', '--code')
-        assert facts('code', up.dir, status=1) == {'native': True}
+        assert facts('code', up.dir, status=1)['native'] is True
         try:
             provenance.history(agent.bind_file(up.dir))
         except coalition.Refused as e:

@@ -2,7 +2,7 @@
 import os
 from unittest.mock import patch
 
-from frame import facts, main, on_terminal, run, until
+from frame import facts, main, run, until
 from live_bed import nodes
 from revised_bed import call, eventually, install, members, replays_alike, restart, revisions, wait_for_revision
 from service_bed import Running, organism
@@ -62,7 +62,7 @@ def ways_out(folder):
         wait_for_revision(up, 'names', 2)
         assert not causes(up)
         until(lambda: run('status', up.dir)[0] == 0, 'a healthy committee')
-        assert 'revision 2 is in force' in on_terminal('status', up.dir) and 'revision' not in run('status', up.dir)[1]
+        assert 'revision 2 is in force' in run('status', up.dir)[1]
         replays_alike(up)
         install(folder, '0')
         status, _, lines = run('replay', up.dir)

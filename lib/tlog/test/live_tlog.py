@@ -10,6 +10,7 @@ import tempfile
 from pathlib import Path
 
 from frame import facts, refused, run, write
+from program import results
 from tap import Missing, play
 
 TESSERA_KEY = 'example.com/log/testdata+33d7b496+AeHTu4Q3hEIMHNqc6fASMsq3rKNx280NI+oO5xCFkkSx'
@@ -34,7 +35,7 @@ def malformed(folder):
 def proofs(_):
     """each inclusion and consistency proof is judged as its authors expect"""
     files = vectors('merkle/**/*.json')
-    verdicts = [json.loads(line) for line in run('check', 'merkle', '--json', *map(str, files))[1].splitlines()]
+    verdicts = results(run('check', 'merkle', '--json', *map(str, files))[1])
     for file, verdict in zip(files, verdicts, strict=True):
         assert (verdict['verdict'] == 'refused') == json.loads(file.read_text())['wantErr'], verdict
 

@@ -66,7 +66,8 @@ class Broker(Running):
         out, err = child.communicate()
         self.children.remove(child)
         assert child.returncode == status and SECRET not in err, (child.returncode, out, err)
-        return json.loads(out) if out else err
+        printed = json.loads(out) if out else {}
+        return err if printed.keys() <= {'error'} else printed
 
     def do(self, verb, *args, status=0):
         return self.end(self.begin(verb, *args), status)

@@ -21,6 +21,7 @@ from xml.etree import ElementTree
 
 import coalition
 from frame import PATIENCE, PROGRAM, facts, refused, run, until, write
+from program import results
 from live_bed import gated_file, signers
 from coalition.chronicle import Chronicle
 from service_bed import Running
@@ -64,7 +65,7 @@ def told(**wanted):
 
 def once(file, *options):
     status, out, _ = run('watch', file, '--once', '--json', *WAIT, *options)
-    return status, {(e['event'], e['component']): e for e in map(json.loads, out.splitlines())}
+    return status, {(e['event'], e['component']): e for e in results(out)}
 
 
 def feed(file):

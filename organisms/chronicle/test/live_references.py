@@ -14,7 +14,7 @@ from pathlib import Path
 
 import coalition
 from coalition.atlas import Atlas
-from frame import PATIENCE, facts, on_terminal, run, until, write
+from frame import PATIENCE, facts, run, until, write
 from node_bed import Node, toml_lines
 from tap import play
 
@@ -83,8 +83,7 @@ def fetched(bed):
     book = ('--component', 'book', *WAIT)
     facts('put', bed.site, 'east', 'hello', *book)
     key = bed.listed()['east']['stable_id'][:40]
-    assert run('get', bed.site, *book)[1] == f'{key}\thello\n'
-    assert on_terminal('get', bed.site, *book) == f'{key}\thello\t# east\r\n'
+    assert run('get', bed.site, *book)[1] == f'{key}\thello\t# east\n'
     status = {s['component']: s for s in facts('status', bed.site, *WAIT)['spanned']}
     assert (status['book']['answered'], status['book']['members']) == (1, 1)
     with coalition.Agent() as agent:

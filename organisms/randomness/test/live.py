@@ -7,6 +7,7 @@ from pathlib import Path
 import coalition
 from frame import PATIENCE, Missing, facts, main, refused, run, until, write
 from coalition.randomness import Randomness
+from program import results
 from service_bed import Running
 
 WAIT = ('--timeout', int(PATIENCE))
@@ -50,7 +51,7 @@ def rounds(folder):
 
 def verdicts(chain, path):
     status, out, err = run('check', 'drand', '--chain', chain, path, '--json')
-    return status, {json.loads(line)['verdict'] for line in out.splitlines()}
+    return status, {o['verdict'] for o in results(out)}
 
 
 def drand(folder):

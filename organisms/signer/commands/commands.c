@@ -137,6 +137,7 @@ static int command_verify(struct coa_tool *t)
     const char *path = coa_tool_word(t, "ORGANISM", 0);
     int status = (signer_is_folder(path) ? signer_session_open : signer_session_read)(t, &s, path);
 
+    t->reports = true;
     if (status == 0 && s->key.content.key.n == 0)
         return coa_tool_error(t, MK_EINVALID, "%s states no key", s->path);
     if (status == 0)

@@ -77,7 +77,7 @@ static int open_check_pin(struct coa_tool *t, const struct coa_coalition_file *f
     struct coa_component *all;
     struct mk_fault fault;
 
-    if (!coa_file_pins_keys(f, coa_tool_word(t, "--expect", 0)))
+    if (coa_tool_word(t, "--expect", 0) == NULL)
         return 0;
     coa_coalition_derive(&f->config, &ids, NULL);
     for (size_t n = coa_file_components(f, &ids, &all, &t->arena); n > 0; n--) {

@@ -91,7 +91,7 @@ def replace_with_a_kill(hosts, old, new, down, *others):
         run('host', 'agree', host, said.split()[-1], '--timeout', 1)
     until(lambda: 'and 3 take part' in proposal_at(others[0], said)['note'], 'three members to begin the resharing')
     assert not proposal_at(others[0], said)['ended'] and not proposal_at(old, said)['ended']
-    until(lambda: 'the key is not reshared yet' in run('status', others[0]).out, 'status to say so')
+    until(lambda: 'the key is not reshared yet' in run('status', '-v', others[0]).out, 'status to say so')
     hosts.kill(others[0], old)
     hosts.start(others[0], down)
     until(lambda: all(proposal_at(host, said)['ended'] for host in (new, *others)), 'the resharing')

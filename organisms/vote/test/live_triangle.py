@@ -56,7 +56,8 @@ def held(up, agent, voices):
     available = agent.bind_file(up.file, 'shards').open('available', PATIENCE)
     entry = until(lambda: agent.run(0.01) or available.get(SUBJECT), 'the blob')
     assert (entry['until_ms'], entry['of']) == (end, pointers), entry
-    printed = until(lambda: run('get', up.file, '-c', 'shards', '--map', 'available', SUBJECT, '--json')[1], 'any member to have it')
+    printed = until(lambda: (ran := run('get', up.file, '-c', 'shards', '--map', 'available', SUBJECT, '--json'))[0] == 0 and ran[1],
+                    'any member to have it')
     assert json.loads(printed)['value']['bytes'] == 9
 
 

@@ -60,11 +60,11 @@ static void history_print(const struct history_input *in, const char *file,
                           const struct mk_linear_result *r, double seconds)
 {
     if (in->words.json) {
-        print_json(json_pack("{s:s, s:s, s:I, s:f, s:o, s:o}", "file", file, "verdict",
-                             verdicts[r->verdict], "operations", (json_int_t)r->operations,
-                             "seconds", seconds, "line",
-                             r->line > 0 ? json_integer(r->line) : json_null(), "reason",
-                             r->why[0] != 0 ? json_string(r->why) : json_null()));
+        print_report(json_pack("{s:s, s:s, s:I, s:f, s:o, s:o}", "file", file, "verdict",
+                               verdicts[r->verdict], "operations", (json_int_t)r->operations,
+                               "seconds", seconds, "line",
+                               r->line > 0 ? json_integer(r->line) : json_null(), "reason",
+                               r->why[0] != 0 ? json_string(r->why) : json_null()));
         return;
     }
     printf("%s: %s, %zu operations in %.3f s\n", file, verdicts[r->verdict], r->operations,

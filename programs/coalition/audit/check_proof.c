@@ -72,7 +72,7 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
          .text = &in->answer.arguments},
         {"caller", 0, "PEER", "Refuse anything but the proof of this peer's query or command",
          .text = &in->caller},
-        OPTION_EXPECT_KEYS(&in->reach, "client or trust"),
+        OPTION_EXPECT(&in->reach),
         {"max-age", 0, "S", "Refuse a certificate older than this", .number = &age_s, .min = 1,
          .max = UINT64_MAX / 1000, .unit_ms = SECOND_MS},
         {"at", 0, "UNIX", "Measure the age at this Unix time (default: now)", .number = &now_s,
@@ -94,7 +94,6 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
         wrong_usage("--arguments needs --query or --command");
     if (in->caller != NULL && mk_peer_unhex(&in->caller_peer, mk_str_of(in->caller)) != 0)
         wrong_usage("--caller: expected a peer id, which `coalition key show` prints");
-    in->reach.refuses_plain_pin = true;
     in->rules.max_age_ms = age_s * 1000;
     in->rules.now_ms = now_s * 1000;
 }
@@ -374,7 +373,7 @@ static int proof_by_committee(struct proof_input *in, struct mk_bytes bytes,
         status = agent_take_pin(&in->pin, &trusted, in->trust, &in->reach);
     if (status == 0 && in->pin == COA_PIN_TRUST && proof_names_call(in))
         status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
-                                        "calls; --query and --command need the client fingerprint");
+                                        "calls; --query and --command need the handshake's pin");
     if (status == 0 && unread != NULL)
         status = complain_of(MK_EINVALID, unread);
     if (status == 0 && in->n_with > 0)
@@ -421,7 +420,7 @@ static int proof_judge_result(const struct proof_input *in, const struct door_ca
         return proof_refuse(in, rv, &fault);
     if (in->words.json) {
         json_object_set_new(verdict, "verdict", json_string("certified"));
-        print_json(verdict);
+        print_report(verdict);
         return STATUS_DONE;
     }
     door_answer_describe(&text, verdict);
@@ -497,8 +496,10 @@ static int proof_by_trust_file(const struct proof_input *in, struct mk_bytes pro
     if (web_has(verdict, "reason"))
         status =
             complain_for(MK_EREFUSED, NULL, "not verified: %s", web_get_text(verdict, "reason"));
-    if (status == 0 || in->words.json) {
-        web_dump(&text, verdict, in->words.json ? 0 : JSON_INDENT(2));
+    if (in->words.json) {
+        print_report(json_incref(verdict));
+    } else if (status == 0) {
+        web_dump(&text, verdict, JSON_INDENT(2));
         printf("%s\n", mk_buf_text(&text));
     }
     mk_buf_done(&text);

@@ -239,8 +239,8 @@ static int upgrade_report(json_t *taken, bool json)
                                   "a slower or busier host");
     }
     if (json)
-        print_json(json_pack("{s:b, s:O, s:s}", "ok", status == STATUS_DONE, "upgrades", taken,
-                             "source", mk_process_source(source)));
+        print_report(json_pack("{s:b, s:O, s:s}", "ok", status == STATUS_DONE, "upgrades", taken,
+                               "source", mk_process_source(source)));
     json_decref(taken);
     return status;
 }

@@ -70,7 +70,7 @@ void print_item(json_t *taken, bool json)
     json_t *v;
 
     if (json) {
-        print_json(taken);
+        print_report(taken);
         return;
     }
     json_object_foreach(taken, key, v)

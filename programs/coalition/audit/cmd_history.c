@@ -464,7 +464,7 @@ int cmd_history(int argc, char **argv)
         {"journal", 0, "DIR",
          "Ask no host, and read a node's directory or a copied folder named `journal`",
          .text = &h.folder},
-        OPTION_EXPECT_KEYS(&h.reach, "client or trust"),
+        OPTION_EXPECT(&h.reach),
         OPTIONS_IDENTITY(&h.reach),
         OPTION_TIMEOUT(&h.reach, "each page"),
         {0},
@@ -482,7 +482,6 @@ int cmd_history(int argc, char **argv)
     target_lend_credentials(&h.reach, h.words.v[0], /* reads= */ true);
     if (h.reach.key == NULL && target_kind_of(h.words.v[0]) == TARGET_UP)
         h.reach.key = file_in_folder(h.words.v[0], "operator.key");
-    h.reach.refuses_plain_pin = true;
     status = agent_open(&h.agent, h.words.v[0], &h.reach);
     if (h.folder != NULL)
         h.agent.fetch_ms = 0;

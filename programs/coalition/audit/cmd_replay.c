@@ -486,7 +486,7 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
                                       (json_int_t)at.index, "members", a->member, b->member, "what",
                                       what));
     if (json)
-        print_json(o);
+        print_report(o);
     else
         json_decref(o);
     if (!json) {

@@ -28,7 +28,7 @@ static int build_show(const char *path, bool json)
 
         mk_print_json(&text, &wasm_definition_type, &m->manifest.definition);
         json_object_set_new(o, "definition", json_loads(mk_buf_text(&text), JSON_ALLOW_NUL, NULL));
-        print_json(o);
+        print_report(o);
     } else {
         code_summary_put(&text, m, "");
         code_summary_put_layouts(&text, m, "");
@@ -192,7 +192,7 @@ static int build_save(struct build *b, const char *output, const char *overrides
         json_t *o = code_summary_json(m);
 
         json_object_set_new(o, "file", mk_json_string(output));
-        print_json(o);
+        print_report(o);
     } else if (status == 0) {
         build_print(b, m, output, overrides);
     }

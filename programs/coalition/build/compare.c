@@ -87,7 +87,7 @@ static void compare_print_json(const struct wasm_module *built, bool matches,
             json_array_append_new(differences, json_string(names[i]));
     json_object_set_new(o, "matches", json_boolean(matches));
     json_object_set_new(o, "differences", differences);
-    print_json(o);
+    print_report(o);
 }
 
 int build_compare(const struct wasm_module *built, const struct mk_id *hash,

@@ -172,26 +172,16 @@ void agent_learn_node(struct agent *a, const char *path)
 int agent_take_pin(enum coa_pin *ret, const struct coa_coalition_file *f, const char *path,
                    const struct reach *r)
 {
-    static bool warned;
+    struct mk_fault fault = {{0}};
     struct mk_id pin;
 
     if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(r->expect))) != 0)
-        return complain(STATUS_USAGE,
-                        "--expect: a fingerprint is 64 of the characters 0-9 and a-f");
+        return complain(STATUS_USAGE, "--expect: a pin is 64 of the characters 0-9 and a-f");
     *ret = coa_file_take_pin(f, &pin);
-    if (*ret == COA_PIN_NONE)
-        return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
-                        path);
-    if (*ret != COA_PIN_PLAIN)
+    if (*ret != COA_PIN_NONE)
         return 0;
-    if (r->refuses_plain_pin)
-        return complain(STATUS_USAGE,
-                        "--expect: that fingerprint covers no keys, so a forged file can have it "
-                        "too; ask the operator for the client fingerprint");
-    if (!warned)
-        complain(STATUS_DONE, "warning: " COA_PIN_WARNING);
-    warned = true;
-    return 0;
+    coa_file_refuse_pin(f, &pin, path, &fault);
+    return complain(STATUS_USAGE, "%s", fault.text);
 }
 
 int agent_check_pin_early(const char *path, const char *expect)
@@ -267,7 +257,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
-    if (rv == 0 && a->pin < COA_PIN_TRUST) /* a pin does not cover the issuers' keys */
+    if (rv == 0 && a->pin == COA_PIN_NONE) /* a pin does not cover the issuers' keys */
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
         complain_as_client(a->has_key ? &a->key.peer : NULL, agent_suggest_key(a, path));
@@ -350,7 +340,7 @@ static int agent_fetch(struct agent *a, const char *name, uint32_t timeout_ms,
                        struct mk_fault *fault)
 {
     const struct coa_fetch how = {a->loop, a->net, coa_known_services(), timeout_ms};
-    const bool fetches = timeout_ms > 0 && a->pin < COA_PIN_TRUST;
+    const bool fetches = timeout_ms > 0 && a->pin == COA_PIN_NONE;
     int rv = fetches ? coa_file_fetch(&a->file, name, &how, fault) : 0;
 
     names_learn(&a->file);
@@ -375,7 +365,7 @@ static int agent_check_usable(const struct agent *a, const struct component *c)
     struct mk_fault fault = {{0}};
     const int rv = coa_member_check_readable(&a->file, &c->reference.stable_id, &fault);
 
-    if (rv == 0 && a->pin >= COA_PIN_TRUST && !c->is_module && c->organism == NULL)
+    if (rv == 0 && a->pin != COA_PIN_NONE && !c->is_module && c->organism == NULL)
         return complain(STATUS_USAGE,
                         "--expect does not cover %.*s, because the file lacks its config; use its "
                         "own handshake",

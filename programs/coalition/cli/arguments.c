@@ -4,6 +4,11 @@
 #include <ctype.h>
 #include <string.h>
 
+bool argument_is_json(const char *typed)
+{
+    return strcmp(typed, "--json") == 0 || strcmp(typed, "--json=errors") == 0;
+}
+
 bool option_exists(const struct cli_option *o)
 {
     return o->name != NULL || o->letter != 0;
@@ -64,6 +69,8 @@ static struct argument arguments_option(struct arguments *a, const struct cli_op
 
     if (o->value == NULL && attached != NULL)
         found.kind = ARGUMENT_UNWANTED_VALUE;
+    else if (o->value == NULL && o == option_find(a->options, "json", 0))
+        found.kind = ARGUMENT_JSON;
     if (o->value == NULL || attached != NULL)
         return found;
     if (*a->next != NULL && (o->is_value == NULL || o->is_value(*a->next)))
@@ -78,9 +85,10 @@ static struct argument arguments_long(struct arguments *a, const char *typed)
     const struct mk_str name = {typed + 2, strcspn(typed + 2, "=")};
     const struct cli_option *o = NULL;
     const unsigned n = name.n > 0 ? arguments_match(a, &o, name) : 0;
+    const struct cli_option *json = option_find(a->options, "json", 0);
 
-    if (strcmp(typed, ARGUMENT_JSON_ERRORS_TEXT) == 0)
-        return (struct argument){ARGUMENT_JSON_ERRORS, typed, option_find(a->options, "json", 0)};
+    if (argument_is_json(typed) && (json == NULL || json->value == NULL))
+        return (struct argument){ARGUMENT_JSON, typed, json};
     if (n != 1)
         return (struct argument){n == 0 ? ARGUMENT_UNKNOWN : ARGUMENT_AMBIGUOUS, typed};
     return arguments_option(a, o, name.p[name.n] == '=' ? name.p + name.n + 1 : NULL);
@@ -101,7 +109,7 @@ static struct argument arguments_short(struct arguments *a, const char *letters)
         strcmp(*a->next, "json") != 0)
         return (struct argument){ARGUMENT_UNKNOWN, typed};
     a->next++;
-    return (struct argument){ARGUMENT_OPTION, typed, json};
+    return (struct argument){ARGUMENT_JSON, typed, json};
 }
 
 struct argument arguments_next(struct arguments *a)

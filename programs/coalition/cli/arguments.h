@@ -9,14 +9,15 @@
 
 #include "../options.h"
 
-#define ARGUMENT_JSON_ERRORS_TEXT "--json=errors"
+/** Is it --json, or its other spelling --json=errors? */
+bool argument_is_json(const char *typed);
 
 enum argument_kind {
     ARGUMENT_END,
     ARGUMENT_POSITIONAL,
     ARGUMENT_OPTION,
-    ARGUMENT_HELP,        /* -h */
-    ARGUMENT_JSON_ERRORS, /* every command takes it; `option` is its --json, if it has one */
+    ARGUMENT_HELP, /* -h */
+    ARGUMENT_JSON, /* every command takes it; `option` is its --json, if it has one */
     ARGUMENT_UNKNOWN,
     ARGUMENT_AMBIGUOUS,
     ARGUMENT_MISSING_VALUE,

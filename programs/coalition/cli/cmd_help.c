@@ -2,6 +2,7 @@
  *
  * The completion scripts know no command. They ask `help --complete`, so an installed script stays
  * correct after an upgrade. */
+#include "arguments.h"
 #include "help.h"
 
 #include <mosaik/node.h>
@@ -78,7 +79,9 @@ int cmd_help(int argc, char **argv)
         help_print_all();
         return STATUS_DONE;
     }
-    w.json |= n > 0 && strcmp(line[n - 1], "--json") == 0;
+    w.json |= n > 0 && argument_is_json(line[n - 1]);
+    if (w.json)
+        complain_as_json();
     return commands_run(w.json ? PURPOSE_JSON : PURPOSE_HELP, n, line);
 }
 

@@ -164,7 +164,7 @@ static bool commands_has_service_parser(const struct catalog_entry *family)
 void commands_note_json(char *const *rest)
 {
     for (; *rest != NULL; rest++) {
-        if (strcmp(*rest, ARGUMENT_JSON_ERRORS_TEXT) == 0)
+        if (argument_is_json(*rest))
             complain_as_json();
     }
 }

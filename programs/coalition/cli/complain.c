@@ -26,6 +26,8 @@ static void (*complain_printer)(const char *event, const char *text, enum mk_cau
 static struct complaint complain_last[STATUS_TIMEOUT + 1];
 static enum write_stage complain_stage;
 static bool complain_wants_json;
+static struct mk_buf complain_report;
+static bool complain_has_output; /* a line of JSON was printed or held */
 
 enum status status_of(int err)
 {
@@ -100,7 +102,7 @@ static const char *complain_advice(const struct complaint *c, const char *text)
 {
     const enum mk_cause cause = mk_fault_cause(&c->fault);
 
-    if (cause == MK_CAUSE_RULE_FAILED && c->err == MK_EREFUSED && isatty(STDERR_FILENO))
+    if (cause == MK_CAUSE_RULE_FAILED && c->err == MK_EREFUSED)
         return ", or run `coalition failures` with the operator's key";
     if (cause == MK_CAUSE_UNKNOWN_CONTENT && c->status != STATUS_DONE)
         return project_advice();
@@ -235,7 +237,7 @@ int complain_of(int err, const struct mk_fault *f)
         mk_fault_cause(f) == MK_CAUSE_REPLACED ? "; ask the operator for the new handshake" : "");
 }
 
-/* --- --json=errors ---------------------------------------------------------------------------- */
+/* --- --json ----------------------------------------------------------------------------------- */
 
 void complain_at_stage(enum write_stage stage)
 {
@@ -288,10 +290,47 @@ static json_t *complain_json(struct complaint *c)
 {
     const enum mk_cause cause = mk_cause_of(c->err, &c->fault);
 
-    return json_pack("{s:{s:o, s:s, s:s, s:o*}}", "error", "message",
+    return json_pack("{s:o, s:s, s:s, s:o*}", "message",
                      json_text(mk_str_of(mk_buf_text(&c->line))), "cause", mk_cause_name(cause),
                      "applied", mk_effect_name(complain_effect(c)), "words",
                      cause == MK_CAUSE_RULE ? json_text(mk_fault_words(&c->fault)) : NULL);
+}
+
+void complain_release_report(void)
+{
+    if (complain_report.n > 0)
+        puts(mk_buf_text(&complain_report));
+    mk_buf_done(&complain_report);
+    complain_has_output = true;
+}
+
+void complain_hold_report(struct mk_str json)
+{
+    const bool is_first = !complain_has_output;
+
+    complain_release_report();
+    mk_buf_put(&complain_report, json.p, json.n);
+    if (!is_first || !complain_wants_json)
+        complain_release_report();
+    flush_output_quietly();
+}
+
+/* A script that parses the whole output gets one object, and one that takes the last line finds the
+ * error. A tool's answer has an `error` of its own, which gains the keys. `error` is taken. */
+static void complain_print_json(json_t *error)
+{
+    json_t *report = json_loads(mk_buf_text(&complain_report), JSON_ALLOW_NUL, NULL);
+    json_t *own = json_object_get(report, "error");
+
+    if (json_is_object(report) && (own == NULL || json_is_object(own))) {
+        mk_buf_done(&complain_report);
+        json_object_update(error, own);
+    } else {
+        json_decref(report);
+        report = json_object();
+    }
+    json_object_set_new(report, "error", error);
+    print_json(report);
 }
 
 int complain_conclude(int status)
@@ -302,7 +341,8 @@ int complain_conclude(int status)
         status > 0 && status <= STATUS_TIMEOUT && complain_last[status].status != STATUS_DONE;
 
     if (complain_wants_json && status != STATUS_DONE)
-        print_json(complain_json(complained ? &complain_last[status] : &silent));
+        complain_print_json(complain_json(complained ? &complain_last[status] : &silent));
+    complain_release_report();
     mk_buf_done(&silent.line);
     return status;
 }

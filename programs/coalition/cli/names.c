@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define NAMES_SHOWN_MAX 8u /* on one line */
 
@@ -18,13 +17,11 @@ static struct {
     struct coa_named *v;
     size_t n;
     struct mk_arena arena;
-    bool shown;
 } names_known;
 
 void names_learn(const struct coa_coalition_file *f)
 {
     mk_arena_done(&names_known.arena);
-    names_known.shown = isatty(STDOUT_FILENO);
     names_known.n = coa_file_names(f, &names_known.v, &names_known.arena);
     for (size_t i = 0; i < names_known.n; i++)
         names_known.v[i].name = mk_arena_str(&names_known.arena, names_known.v[i].name);
@@ -45,8 +42,6 @@ void names_print(const char *before, struct mk_str text)
     const char *shown[NAMES_SHOWN_MAX];
     size_t n = 0;
 
-    if (!names_known.shown)
-        return;
     for (size_t at = 0, end = 0; at < text.n && n < NAMES_SHOWN_MAX; at = ++end) {
         size_t k = 0;
 
@@ -68,7 +63,7 @@ void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes
     struct mk_buf text = {0};
     void *decoded = mk_arena_take(&arena, t->size);
 
-    if (names_known.shown && t->kind != mk_text_type.kind &&
+    if (names_known.n > 0 && t->kind != mk_text_type.kind &&
         mk_decode(decoded, t, value, &arena, NULL) == 0)
         mk_print_json(&text, t, decoded);
     names_print(before, mk_buf_str(&text));

@@ -219,16 +219,19 @@ static const struct catalog_entry *options_family(const char *name)
 }
 
 /** Sets `command`, and prints its help if the line asks for that. */
-static void options_first_pass(const struct syntax *s, char **argv)
+static void options_first_pass(const struct syntax *s, int argc, char **argv)
 {
     struct arguments line = {s->options, argv + 1};
     bool expects_verb = true, help = false;
+    struct words own = {
+        .v = mk_arena_take(&options_arena, ((size_t)argc + WORDS_MAX) * sizeof *own.v)};
     const char *unknown = NULL;
+    bool has_rest = false; /* what follows is another program's line */
 
     options_entry = options_family(argv[0]);
     for (struct argument a; (a = arguments_next(&line)).kind != ARGUMENT_END;) {
         help |= a.kind == ARGUMENT_HELP;
-        if (a.kind == ARGUMENT_JSON_ERRORS)
+        if (a.kind == ARGUMENT_JSON && !has_rest)
             complain_as_json();
         if (a.kind == ARGUMENT_POSITIONAL && expects_verb) {
             const struct catalog_entry *verb = commands_verb(options_entry, a.typed);
@@ -240,6 +243,10 @@ static void options_first_pass(const struct syntax *s, char **argv)
                     mk_arena_printf(&options_arena, "%s", catalog_name_in(options_entry, verb));
                 options_entry = verb;
             }
+        }
+        if (a.kind == ARGUMENT_POSITIONAL && s->is_complete != NULL) {
+            has_rest = has_rest || s->is_complete(&own);
+            own.v[own.n++] = a.typed;
         }
     }
     /* Unlike -h, these count even where an option expects its value. */
@@ -263,8 +270,6 @@ static void options_report_mistake(const struct syntax *s, const struct argument
                            ? mk_arena_printf(&options_arena, "--%s", a->option->name)
                            : a->typed;
 
-    if (a->kind == ARGUMENT_UNWANTED_VALUE && strcmp(name, "--json") == 0)
-        wrong_usage("--json takes no value, except as " ARGUMENT_JSON_ERRORS_TEXT);
     if (a->option != NULL)
         wrong_usage("%s %s", name,
                     a->kind == ARGUMENT_MISSING_VALUE ? "needs a value" : "takes no value");
@@ -283,9 +288,9 @@ static void options_second_pass(const struct syntax *s, struct words *w, char **
         if (a.kind == ARGUMENT_OPTION) {
             option_store(a.option, a.value);
             repeatable = a.option->count != NULL && a.value != NULL ? a.option : NULL;
-        } else if (a.kind == ARGUMENT_JSON_ERRORS) {
-            if (a.option != NULL && a.option->value == NULL)
-                option_store(a.option, "errors");
+        } else if (a.kind == ARGUMENT_JSON) {
+            if (a.option != NULL)
+                option_store(a.option, NULL);
             repeatable = NULL;
         } else if (a.kind != ARGUMENT_POSITIONAL) {
             options_report_mistake(s, &a);
@@ -310,7 +315,7 @@ void parse_options(struct words *ret, const struct syntax *s, int argc, char **a
     whole.options = options_table(s, ret);
     if (purpose != PURPOSE_RUN && purpose != PURPOSE_CHECK)
         help_print(purpose, commands_current(), &whole);
-    options_first_pass(&whole, argv);
+    options_first_pass(&whole, argc, argv);
     options_second_pass(&whole, ret, argv);
     options_check(&whole, ret);
     tilde_expand_words(s->usage, ret->v, ret->n);

@@ -8,6 +8,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/cleanup.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
 
@@ -230,7 +231,7 @@ void print_json_warned(json_t *taken)
     if (json_array_size(list) > 0)
         json_object_set(taken, "unpinned", list);
     json_decref(list);
-    print_json(taken);
+    print_report(taken);
 }
 
 /** Reports the error of a parser, or else its warnings. A status. */
@@ -349,10 +350,19 @@ const struct mk_type *type_named(const char *text)
 
 void print_json(json_t *taken)
 {
+    complain_release_report();
     json_dumpf(taken, stdout, JSON_COMPACT);
     putchar('\n');
     flush_output_quietly();
     json_decref(taken);
+}
+
+void print_report(json_t *taken)
+{
+    MK_AUTO_BUF(line);
+
+    mk_json_write(&line, taken);
+    complain_hold_report(mk_buf_str(&line));
 }
 
 json_t *json_surfaces(struct coa_surfaces s, const struct mk_id *stable_id)

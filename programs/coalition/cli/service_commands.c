@@ -272,8 +272,8 @@ static int parser_take(struct parser *p, const struct given *g)
     parser_give(&call->common, usage_find(&call->common, name), g->value);
     if (common != NULL && !call->command->offline)
         option_store(common, g->value);
-    else if (strcmp(name, "--json") == 0 && (call->command->keys != NULL || g->value != NULL))
-        call->json = call->command->keys != NULL; /* any command takes --json=errors */
+    else if (strcmp(name, "--json") == 0)
+        call->json = call->command->keys != NULL; /* any other has only errors as JSON */
     else if (at < 0)
         wrong_usage("%s: `%s` has no such option", name, call->command->name);
     return at;
@@ -361,7 +361,7 @@ static bool parser_pass_through(struct parser *p, unsigned n_name, int argc, cha
     p->call.command = c;
     words = mk_arena_copy(&p->arena, argv + n_name, n * sizeof *words);
     for (unsigned i = 0; i < n && strcmp(words[i], "--") != 0; i++) {
-        if (strcmp(words[i], ARGUMENT_JSON_ERRORS_TEXT) == 0) {
+        if (argument_is_json(words[i]) || strcmp(words[i], "-j") == 0) {
             complain_as_json();
             words[i] = "--json";
         }

@@ -123,7 +123,7 @@ static int tool_check_record(const struct coa_tool *t, const struct agent *a)
 {
     struct mk_fault fault = {{0}};
 
-    if (a->pin < COA_PIN_TRUST || tool_word(t, "--deployment", 0) == NULL ||
+    if (a->pin == COA_PIN_NONE || tool_word(t, "--deployment", 0) == NULL ||
         coa_pin_check_chronicle_record(&a->file, &fault) == 0)
         return 0;
     return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
@@ -258,8 +258,11 @@ static void tool_print(struct coa_tool *t, struct mk_bytes line)
         o = json_loadb((const char *)line.p, line.n, 0, NULL);
     if (o != NULL) {
         json_object_set_new(o, "trace", tool_trace(tool));
-        print_json(o);
+        (t->reports ? print_report : print_json)(o);
+    } else if (t->json && t->reports) {
+        complain_hold_report(mk_bytes_str(line));
     } else {
+        complain_release_report();
         printf("%.*s\n", (int)line.n, line.n > 0 ? (const char *)line.p : "");
     }
     flush_output();

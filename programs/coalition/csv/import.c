@@ -120,8 +120,8 @@ static int import_conclude(const struct importing *x, bool json)
     const uint64_t applied = r->settled - r->refused;
 
     if (json)
-        print_json(json_pack("{s:I, s:I}", "applied", (json_int_t)applied, "refused",
-                             (json_int_t)r->refused));
+        print_report(json_pack("{s:I, s:I}", "applied", (json_int_t)applied, "refused",
+                               (json_int_t)r->refused));
     else
         printf("%" PRIu64 " applied, %" PRIu64 " refused\n", applied, r->refused);
     if (r->refused == 0)

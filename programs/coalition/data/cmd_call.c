@@ -21,7 +21,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define USAGE "FILE [ROLE] [NAME [JSON]]"
 #define MAY_BE_APPLIED "the command may have been applied, so check before you repeat it"
@@ -85,7 +84,7 @@ static void call_parse(struct calling *c, int argc, char **argv)
          .text = &c->csv.progress, .yields = true},
         {"from-line", 0, "N", "With --csv, leave out the rows before this line",
          .number = &c->csv.from_line, .min = 1, .max = INT64_MAX, .yields = true},
-        OPTION_EXPECT_KEYS(&c->reach, "client"),
+        OPTION_EXPECT(&c->reach),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
         {0}};
@@ -247,17 +246,6 @@ static int call_select(struct calling *c)
         names.n > 0 ? mk_arena_keep(arena, &names).p : "none", call_advice_if_stale(c));
 }
 
-/* Scripts expect one line for each call, so only a terminal gets this on standard output. */
-static void call_print_about(const struct coa_call *k, const char *text)
-{
-    if (isatty(STDOUT_FILENO)) {
-        printf("           %s\n", text);
-        return;
-    }
-    fflush(stdout);
-    fprintf(stderr, "           %s: %s\n", k->name, text);
-}
-
 static void call_list(struct calling *c)
 {
     struct mk_arena *a = &c->agent.arena;
@@ -267,13 +255,12 @@ static void call_list(struct calling *c)
         return;
     }
     for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++) {
-        printf("%-8s %s\n", k->is_query ? "query" : "command",
-               isatty(STDOUT_FILENO) ? call_typed_signature(c, k) : coa_call_signature(k, a));
+        printf("%-8s %s\n", k->is_query ? "query" : "command", call_typed_signature(c, k));
         if (k->about != NULL)
-            call_print_about(k, k->about);
+            printf("           %s\n", k->about);
         if (k->defaults != NULL)
-            call_print_about(
-                k, coa_about_line(mk_str_of(mk_arena_printf(a, "defaults: %s", k->defaults)), a));
+            printf("           %s\n",
+                   coa_about_line(mk_str_of(mk_arena_printf(a, "defaults: %s", k->defaults)), a));
     }
 }
 
@@ -322,12 +309,10 @@ static void call_print_answer(void *arg, const struct mk_query_result *result, s
 {
     const struct calling *c = arg;
     const char *text = coa_call_answer(c->calls.v, result->answer, a).p;
-    /* Released scripts compare this key, which was false for every query. */
-    const bool is_claimed = !c->one.is_query || c->certified || c->proof != NULL;
 
     if (c->words.json)
         printf("{\"answer\":%s,\"certified\":%s,\"vouched\":\"%s\"}\n", text,
-               is_claimed && result->vouched == MK_VOUCHED_CERTIFIED ? "true" : "false",
+               result->vouched == MK_VOUCHED_CERTIFIED ? "true" : "false",
                mk_vouched_name(result->vouched));
     else
         printf("%s\n", result->answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
@@ -489,14 +474,13 @@ int cmd_call(int argc, char **argv)
     struct calling c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     int status;
 
-    c.reach.refuses_plain_pin = true;
     complain_at_stage(WRITE_UNSENT);
     call_parse(&c, argc, argv);
     c.waited_ms = starting_wait(c.words.v[0], c.reach.timeout_ms);
     status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
     if (status == 0 && c.agent.pin == COA_PIN_TRUST)
         status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
-                                        "calls; ask the operator for the client fingerprint");
+                                        "calls; ask the operator for the handshake's pin");
     if (status == 0)
         status = call_take_words(&c);
     if (status == 0)

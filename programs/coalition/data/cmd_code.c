@@ -178,7 +178,7 @@ static int code_bind(struct code_call *c)
     if (status == 0)
         status = origin_require_module(&c->bound);
     if (status == STATUS_CHECK && c->words.json)
-        print_json(json_pack("{s:b}", "native", true));
+        print_report(json_pack("{s:b}", "native", true));
     return status != 0 ? status
                        : agent_bond_by(&c->agent, stable_id, &c->deadline, &c->bound, &c->bond);
 }

@@ -126,7 +126,6 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     int status;
 
     c->deadline = deadline_in(c->reach.timeout_ms);
-    c->reach.refuses_plain_pin = true;
     complain_at_stage(WRITE_UNSENT);
     (void)starting_wait(c->words.v[0], c->reach.timeout_ms);
     status = agent_open(&c->agent, c->words.v[0], &c->reach);
@@ -140,11 +139,11 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     return status;
 }
 
-#define ENTRY_OPTIONS(c)                                                                   \
-    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map},           \
-        {"component", 'c', "NAME", "The component, if several have such a surface",        \
-         .text = &(c)->component},                                                         \
-        OPTION_EXPECT_KEYS(&(c)->reach, "client or trust"), OPTIONS_IDENTITY(&(c)->reach), \
+#define ENTRY_OPTIONS(c)                                                            \
+    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map},    \
+        {"component", 'c', "NAME", "The component, if several have such a surface", \
+         .text = &(c)->component},                                                  \
+        OPTION_EXPECT(&(c)->reach), OPTIONS_IDENTITY(&(c)->reach),                  \
         OPTION_TIMEOUT(&(c)->reach, "the committee")
 
 int cmd_put(int argc, char **argv)

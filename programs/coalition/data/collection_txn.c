@@ -258,7 +258,7 @@ static int txn_commit(struct txn_call *c, struct mk_bond *bond, uint32_t timeout
             txn_step_print(k, step++);
     }
     if (steps != NULL)
-        print_json(json_pack("{s:b, s:o}", "succeeded", r.succeeded, "steps", steps));
+        print_report(json_pack("{s:b, s:o}", "succeeded", r.succeeded, "steps", steps));
     return r.succeeded ? STATUS_DONE : STATUS_CHECK;
 }
 

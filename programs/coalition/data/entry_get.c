@@ -80,7 +80,7 @@ static int entry_list(struct entry_call *c)
 
 /** origin may be NULL. */
 static void entry_print_one(struct entry_call *c, const struct collection_entry *e,
-                            uint64_t version, const struct code_origin *origin)
+                            uint64_t version, uint64_t time_ms, const struct code_origin *origin)
 {
     json_t *o;
 
@@ -92,6 +92,7 @@ static void entry_print_one(struct entry_call *c, const struct collection_entry 
     }
     o = collection_entry_json(c->spec, e);
     json_object_set_new(o, "version", json_integer((json_int_t)version));
+    json_object_set_new(o, "time_ms", json_integer((json_int_t)time_ms));
     if (origin != NULL)
         origin_put_json(o, origin);
     print_json(o);
@@ -114,7 +115,7 @@ static int entry_get_at(struct entry_call *c)
     if (rv == 0)
         rv = collection_entry_at(mk_collection_view(copy), index, &e, &fault);
     if (rv == 0)
-        entry_print_one(c, &e, mk_collection_version(copy), NULL);
+        entry_print_one(c, &e, mk_collection_version(copy), mk_collection_time_ms(copy), NULL);
     mk_collection_close(copy);
     return rv != 0 ? entry_complain(c, rv, &fault) : 0;
 }
@@ -185,7 +186,7 @@ static int entry_show(struct entry_call *c, const struct mk_proof *p,
     if (c->proof != NULL && strcmp(c->proof, "-") == 0)
         return 0;
     e = collection_entry_of(c->spec, p->key, p->stored.v);
-    entry_print_one(c, &e, p->certificate.head.index, origin);
+    entry_print_one(c, &e, p->certificate.head.index, p->certificate.head.time_ms, origin);
     return 0;
 }
 

@@ -97,14 +97,12 @@ static void entry_print_json(const struct entry_call *c, const struct mk_collect
                              const struct entry *v, size_t n)
 {
     json_t *entries = json_array();
-    json_t *o = json_pack("{s:o, s:I}", "entries", entries, "version",
-                          (json_int_t)mk_collection_version(copy));
+    json_t *o = json_pack("{s:o, s:I, s:I}", "entries", entries, "version",
+                          (json_int_t)mk_collection_version(copy), "time_ms",
+                          (json_int_t)mk_collection_time_ms(copy));
 
     for (size_t i = 0; i < n; i++)
         json_array_append_new(entries, collection_entry_json(c->spec, &v[i].data));
-    /* Released scripts compare the whole listing of a map. */
-    if (c->collection != NULL || !mk_surface_is_map(c->spec->kind))
-        json_object_set_new(o, "time_ms", json_integer((json_int_t)mk_collection_time_ms(copy)));
     print_json(o);
 }
 

@@ -96,8 +96,8 @@ static void range_print_end(struct range_listing *l)
             complain(STATUS_DONE, "more entries follow; add --after with the last key for those");
         return;
     }
-    o = json_pack("{s:O, s:I, s:b}", "entries", l->entries, "version", (json_int_t)p->version,
-                  "more", p->more);
+    o = json_pack("{s:O, s:I, s:I, s:b}", "entries", l->entries, "version", (json_int_t)p->version,
+                  "time_ms", (json_int_t)p->time_ms, "more", p->more);
     if (p->version != l->first_version)
         json_object_set_new(o, "first_version", json_integer((json_int_t)l->first_version));
     if (p->more) {

@@ -125,7 +125,7 @@ int entry_find_surface(struct entry_call *c)
         entry_search(c, &s, v, n);
     }
     /* A component that is not covered has no surfaces, which agent_find() explains. */
-    for (size_t i = 0; status == 0 && s.choices.n == 0 && c->agent.pin >= COA_PIN_TRUST && i < n;
+    for (size_t i = 0; status == 0 && s.choices.n == 0 && c->agent.pin != COA_PIN_NONE && i < n;
          i++)
         status = agent_find(&c->agent, MK_HEX(&v[i].reference.stable_id), &named);
     /* A map's name may have been meant for another shape, so the complaint lists those too. */

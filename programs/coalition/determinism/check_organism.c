@@ -52,38 +52,38 @@ static void organism_warn_untested(const struct checker *c, enum organism_kind k
     }
 }
 
-static void organism_print_pythons(FILE *to, const struct checker_pythons *p)
+static void organism_print_pythons(const struct checker_pythons *p)
 {
     const size_t n = json_array_size(p->ran);
 
     for (size_t i = 0; i < n; i++)
-        (void)fprintf(to, "%s%s", i == 0 ? "ran under Python " : ", ",
-                      json_string_value(json_array_get(p->ran, i)));
+        printf("%s%s", i == 0 ? "ran under Python " : ", ",
+               json_string_value(json_array_get(p->ran, i)));
     if (n > 0)
-        (void)fputs(n > 1 ? ", which agree\n" : " only\n", to);
+        puts(n > 1 ? ", which agree" : " only");
     for (size_t i = 0, on_line = 0; i < json_array_size(p->not_run); i++) {
         const char *reason = text_at(json_array_get(p->not_run, i), "reason");
 
-        (void)fprintf(to, "%s%s", on_line++ == 0 ? "not run under Python " : ", ",
-                      text_at(json_array_get(p->not_run, i), "version"));
+        printf("%s%s", on_line++ == 0 ? "not run under Python " : ", ",
+               text_at(json_array_get(p->not_run, i), "version"));
         if (strcmp(reason, text_at(json_array_get(p->not_run, i + 1), "reason")) != 0) {
-            (void)fprintf(to, ": %s\n", reason);
+            printf(": %s\n", reason);
             on_line = 0;
         }
     }
 }
 
-static void organism_print_fuel(FILE *to, const struct checker *c)
+static void organism_print_fuel(const struct checker *c)
 {
     struct wasm_module *const *chain;
     const size_t n = wasm_service_chain(&c->organism->service, &chain);
 
     if (n == 0)
         return;
-    (void)fprintf(to, "greatest use of fuel by one run (fuel = %" PRIu64 "):\n",
-                  chain[n - 1]->manifest.limits.fuel);
+    printf("greatest use of fuel by one run (fuel = %" PRIu64 "):\n",
+           chain[n - 1]->manifest.limits.fuel);
     for (size_t i = 0; i < c->fuel.n; i++)
-        (void)fprintf(to, "  %-24s %12" PRIu64 "\n", c->fuel.v[i].rule, c->fuel.v[i].most);
+        printf("  %-24s %12" PRIu64 "\n", c->fuel.v[i].rule, c->fuel.v[i].most);
 }
 
 static json_t *organism_fuel_json(const struct organism_fuel *fuel)
@@ -95,18 +95,15 @@ static json_t *organism_fuel_json(const struct organism_fuel *fuel)
     return o;
 }
 
-/* Scripts expect exactly three lines on standard output. */
 static void organism_print_extras(const struct organism_check *x)
 {
-    FILE *to = isatty(STDOUT_FILENO) ? stdout : stderr;
-
-    if (x->checker.count > 0 && to == stdout)
-        (void)fprintf(to, "no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
-                      x->partial ? "; a higher --count tries more" : "");
+    if (x->checker.count > 0)
+        printf("no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
+               x->partial ? "; a higher --count tries more" : "");
     if (x->against != NULL)
-        (void)fprintf(to, "its layouts are compatible with %s\n", x->against);
-    organism_print_pythons(to, &x->pythons);
-    organism_print_fuel(to, &x->checker);
+        printf("its layouts are compatible with %s\n", x->against);
+    organism_print_pythons(&x->pythons);
+    organism_print_fuel(&x->checker);
 }
 
 /* Unlike the state hash, it is the same natively and for a WebAssembly module of that source. */

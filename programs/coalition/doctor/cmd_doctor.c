@@ -151,9 +151,9 @@ static int doctor_report(const struct doctor *d, bool json)
         warnings += strcmp(verdict, doctor_verdicts[DOCTOR_WARNING]) == 0;
     }
     if (json) {
-        print_json(json_pack("{s:o, s:s, s:i, s:i, s:O}", "path", mk_json_string(d->path), "kind",
-                             target_kind_name(d->kind), "problems", problems, "warnings", warnings,
-                             "findings", all));
+        print_report(json_pack("{s:o, s:s, s:i, s:i, s:O}", "path", mk_json_string(d->path), "kind",
+                               target_kind_name(d->kind), "problems", problems, "warnings",
+                               warnings, "findings", all));
     } else {
         doctor_print(d, all);
         printf("%d problem%s, %d warning%s\n", problems, problems == 1 ? "" : "s", warnings,

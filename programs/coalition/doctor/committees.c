@@ -11,7 +11,6 @@
 #include <internal/following.h>
 
 #include <string.h>
-#include <unistd.h>
 
 static void committees_check_waits(struct doctor *d, const json_t *component)
 {
@@ -191,7 +190,7 @@ static void committees_check_ordering(struct doctor *d, struct doctor_round *r, 
                     strcmp(text_at(f, "kind"), "conflict") == 0 ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                     text_at(f, "next"), "%s: %s", name, text_at(f, "what"));
     }
-    if (number_of(ordering, "view") > 0 && isatty(STDOUT_FILENO))
+    if (number_of(ordering, "view") > 0)
         json_array_append_new(r->orderings,
                               json_sprintf("%s is ordered by Simplex; %.16s leads view %lld", name,
                                            shown_at(ordering, "view_leader"),

@@ -15,7 +15,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define HANDSHAKE_TIMEOUT_MS 5000u
 
@@ -125,7 +124,8 @@ static int handshake_write_deployments(const struct handshake_input *in)
     return status;
 }
 
-static void handshake_print_text(const json_t *files, const json_t *missing)
+static void handshake_print_text(const struct coa_handshake *h, const json_t *files,
+                                 const json_t *missing)
 {
     size_t i;
     json_t *v;
@@ -138,19 +138,11 @@ static void handshake_print_text(const json_t *files, const json_t *missing)
     {
         printf("not stated: %s\n", json_string_value(v));
     }
-}
-
-static void handshake_print_pin(const struct coa_handshake *h)
-{
-    if (h->client_pin.some)
-        printf("client fingerprint: %s\n"
+    if (h->pin.some)
+        printf("pin: %s\n"
                "Give it to your users by another route than the files. Their clients take it as "
                "`expect`.\n",
-               MK_HEX(&h->client_pin.v));
-    if (h->full_pin.some)
-        printf("full fingerprint: %s\n"
-               "It also covers the calls' defaults, so give this one to users who omit fields.\n",
-               MK_HEX(&h->full_pin.v));
+               MK_HEX(&h->pin.v));
 }
 
 static int handshake_make(const struct handshake_input *in, struct coa_handshake *ret,
@@ -180,13 +172,12 @@ static int handshake_report(const struct handshake_input *in, const struct coa_h
     for (size_t i = 0; i < h->n_missing; i++)
         json_array_append_new(missing, json_text(h->missing[i]));
     if (in->words.json)
-        print_json_warned(json_pack("{s:O, s:O, s:O*}", "files", files, "missing", missing,
-                                    "unconfirmed", doubts ? unconfirmed : NULL));
+        print_json_warned(json_pack("{s:O, s:O, s:o*, s:O*}", "files", files, "missing", missing,
+                                    "pin", h->pin.some ? json_id(&h->pin.v) : NULL, "unconfirmed",
+                                    doubts ? unconfirmed : NULL));
     else
-        handshake_print_text(files, missing);
+        handshake_print_text(h, files, missing);
     json_decref(missing);
-    if (!in->words.json && isatty(STDOUT_FILENO)) /* scripts read the output as a list of files */
-        handshake_print_pin(h);
     if (!in->words.json && !in->strict && h->n_missing > 0)
         complain(STATUS_DONE,
                  "What is not stated is optional: it describes the service to clients, "

@@ -270,7 +270,7 @@ int cmd_verify(int argc, char **argv)
     else if (status == 0)
         verify_print_text(&c, anchors);
     if (status == 0 && coa_file_has_pin(&f, &in.published))
-        complain(STATUS_DONE, "that is the file's client or trust fingerprint, which `--expect` "
+        complain(STATUS_DONE, "that is the file's pin, which `--expect` "
                               "takes; verify needs the coalition's fingerprint");
     json_decref(c.differences);
     coa_coalition_file_done(&f);

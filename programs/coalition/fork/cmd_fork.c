@@ -196,7 +196,7 @@ int cmd_fork(int argc, char **argv)
         status = fork_create(&f, &description);
     status = fork_stage_close(&f, status);
     if (status == 0 && f.words.json)
-        print_json(json_incref(description));
+        print_report(json_incref(description));
     else if (status == 0)
         fork_print(&f, description);
     json_decref(description);

@@ -100,7 +100,7 @@ static int verify_report(const struct image_manifest *theirs, struct image *ours
     verify_registers(&v, theirs, &ours->manifest);
     same = json_array_size(v.differences) == 0;
     if (words->json) {
-        print_json(json_pack("{s:b, s:O}", "same", same, "differences", v.differences));
+        print_report(json_pack("{s:b, s:O}", "same", same, "differences", v.differences));
     } else if (same) {
         /* The manifest may have chosen the kernel, so the reader must see which one it is. */
         printf("%s is what %s builds\nkernel %s\n", words->v[1], words->v[0],

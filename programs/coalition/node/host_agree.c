@@ -175,9 +175,9 @@ static void agree_print_json(struct agreeing *a)
 
     for (size_t i = 0; i < a->n; i++)
         json_array_append_new(all, agree_json_of(a, &a->v[i]));
-    print_json(json_pack("{s:o, s:O*, s:O*}", "proposals", all, "missed",
-                         a->missed.n > 0 ? a->missed.json : NULL, "modules",
-                         a->withdrawn.n > 0 ? a->withdrawn.json : NULL));
+    print_report(json_pack("{s:o, s:O*, s:O*}", "proposals", all, "missed",
+                           a->missed.n > 0 ? a->missed.json : NULL, "modules",
+                           a->withdrawn.n > 0 ? a->withdrawn.json : NULL));
 }
 
 static void agree_say(const struct agreeing *a, const char *text)

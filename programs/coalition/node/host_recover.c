@@ -382,9 +382,9 @@ static void resume_report(struct resuming *r, const struct mk_proposal_view *v, 
                       proposal_site_label(&r->owner.site, &r->committees[i].deployment), "survivor",
                       MK_HEX(&r->parts[i].survivor), "last", (json_int_t)r->parts[i].end.last));
     if (r->words.json)
-        print_json(json_pack("{s:o?, s:O, s:o, s:I}", "hash", r->n > 0 ? json_id(&v->hash) : NULL,
-                             "components", parts, "description", json_text(text), "missing",
-                             (json_int_t)v->missing));
+        print_report(json_pack("{s:o?, s:O, s:o, s:I}", "hash", r->n > 0 ? json_id(&v->hash) : NULL,
+                               "components", parts, "description", json_text(text), "missing",
+                               (json_int_t)v->missing));
     else if (r->n == 0)
         puts("In every committee a quorum has its data, so none needs a recovery.");
     else if (v->missing > 0)

@@ -166,10 +166,11 @@ int cmd_host_stop(int argc, char **argv)
 static void start_print_json(const struct start *s, const struct host_progress *p,
                              const struct supervisor_outlook *o)
 {
-    print_json(json_pack("{s:b, s:O, s:O, s:O?, s:i, s:s?, s:s?, s:s}", "ready", p->ready,
-                         "components", p->components, "absent", p->absent, "digests", s->digests,
-                         "pid", (int)supervisor_holder(s->host.dir, SUPERVISOR_RUNS), "unit",
-                         o->unit, "starts_at", o->starts_at, "log", supervisor_log_path(&s->host)));
+    print_report(json_pack("{s:b, s:O, s:O, s:O?, s:i, s:s?, s:s?, s:s}", "ready", p->ready,
+                           "components", p->components, "absent", p->absent, "digests", s->digests,
+                           "pid", (int)supervisor_holder(s->host.dir, SUPERVISOR_RUNS), "unit",
+                           o->unit, "starts_at", o->starts_at, "log",
+                           supervisor_log_path(&s->host)));
 }
 
 static bool start_may_found(struct start *s)

@@ -113,8 +113,8 @@ static void states_print(const struct checking *k, const struct taken *v, size_t
                             v[i].index != 0 ? "" : v[i].why.text));
     }
     if (k->json)
-        print_json(json_pack("{s:b, s:I, s:o}", "equal", (int)states_all_equal(v, n), "answered",
-                             (json_int_t)have, "members", list));
+        print_report(json_pack("{s:b, s:I, s:o}", "equal", (int)states_all_equal(v, n), "answered",
+                               (json_int_t)have, "members", list));
     else
         json_decref(list);
 }

@@ -130,7 +130,7 @@ static int conflicts_of_all(struct conflicts_input *in, struct agent *a,
     }
     mk_survey_free(survey);
     if (in->words.json)
-        print_json(json_pack("{s:O, s:O}", "files", in->files, "set_aside", in->dismissed));
+        print_report(json_pack("{s:O, s:O}", "files", in->files, "set_aside", in->dismissed));
     json_decref(in->files);
     json_decref(in->dismissed);
     return worst;

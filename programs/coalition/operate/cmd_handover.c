@@ -172,8 +172,8 @@ static int handover_run(const struct handover_input *in, struct agent *a)
     if (status == 0)
         status = handover_deliver(in, a, &c.reference, &h);
     if (status == 0 && in->words.json)
-        print_json(json_pack("{s:s, s:o, s:b}", "component", in->words.v[1], "operator",
-                             json_id(&h.successor.operator), "committed", in->out == NULL));
+        print_report(json_pack("{s:s, s:o, s:b}", "component", in->words.v[1], "operator",
+                               json_id(&h.successor.operator), "committed", in->out == NULL));
     else if (status == 0)
         printf("%s: %s %s\n", in->words.v[1],
                in->out == NULL ? "the operator is" : "the statement is written, and names",

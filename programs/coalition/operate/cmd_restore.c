@@ -322,11 +322,8 @@ static void restore_print_log(const struct restore *r, const json_t *log)
     }
     printf("  %s: back at entry %lld; every write after %s may be lost\n", name,
            number_of(log, "entries"), text_at(r->manifest, "time"));
-    if (number_of(log, "members") > 1 && !r->start && isatty(STDOUT_FILENO))
+    if (number_of(log, "members") > 1 && !r->start)
         puts("    once the node runs: coalition host recover NODE");
-    else if (number_of(log, "members") > 1 && !r->start)
-        printf("    once the node runs: coalition committee FILE --component %s --recover\n",
-               json_is_null(json_object_get(log, "component")) ? "NAME" : name);
 }
 
 static bool restore_is_society(struct restore *r)
@@ -338,7 +335,7 @@ static void restore_report(struct restore *r)
 {
     json_t *logs = json_array();
 
-    if (!r->words.json && (r->start || (isatty(STDOUT_FILENO) && restore_is_society(r))))
+    if (!r->words.json && (r->start || restore_is_society(r)))
         printf("restored %u files, kept %u\n", r->written, r->kept);
     else if (!r->words.json)
         printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
@@ -360,9 +357,9 @@ static void restore_report(struct restore *r)
     if (!r->words.json)
         restore_print_code(r);
     else
-        print_json(json_pack("{s:s, s:s, s:i, s:i, s:O, s:o*}", "node", r->node.path, "time",
-                             text_at(r->manifest, "time"), "written", (int)r->written, "kept",
-                             (int)r->kept, "logs", logs, "code", restore_code_json(r)));
+        print_report(json_pack("{s:s, s:s, s:i, s:i, s:O, s:o*}", "node", r->node.path, "time",
+                               text_at(r->manifest, "time"), "written", (int)r->written, "kept",
+                               (int)r->kept, "logs", logs, "code", restore_code_json(r)));
     json_decref(logs);
 }
 

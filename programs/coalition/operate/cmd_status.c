@@ -20,7 +20,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define ADVICE_MS_MAX 1000u /* of the timeout, kept for finding out why nobody answered */
 
@@ -84,9 +83,7 @@ static void status_parse(struct status_input *in, int argc, char **argv)
     in->file = w.v[0];
     in->json = w.json;
     in->deadline = deadline_in(in->timeout_ms);
-    in->detail = in->verbose                                 ? STATUS_VERBOSE
-                 : in->node == NULL && isatty(STDOUT_FILENO) ? STATUS_BRIEF
-                                                             : STATUS_USUAL;
+    in->detail = in->verbose ? STATUS_VERBOSE : in->node == NULL ? STATUS_BRIEF : STATUS_USUAL;
     if (in->file == NULL && in->node == NULL)
         in->file = target_default_agent(".");
     if (in->file != NULL && in->node == NULL &&
@@ -400,9 +397,9 @@ static void status_print_spanned(const struct status_input *in, const json_t *s,
         printf("  %s\n", text_at(s, "advice"));
     owners_print_trust("  ", s);
     if (is_brief)
-        status_print_faults("  ", s, /* shows_all= */ true);
+        status_print_faults("  ", s);
     else
-        status_print_ordering("  ", s, in->verbose);
+        status_print_ordering("  ", s);
     status_print_health("  ", s, in->file != NULL ? in->file : in->directory);
     status_print_tight_caps(s);
 }
@@ -658,7 +655,7 @@ int cmd_status(int argc, char **argv)
         rv = status_ask_committees(&in, &spanned);
     own = rv == 0 ? mk_peer_status_of(status_own_node(&in, nodes)) : NULL;
     if (rv == 0 && in.json)
-        print_json(json_pack("{s:O, s:O*}", "nodes", nodes, "spanned", spanned));
+        print_report(json_pack("{s:O, s:O*}", "nodes", nodes, "spanned", spanned));
     else if (rv == 0)
         status_print_all(&in, spanned, nodes, own);
     if (rv == 0 && status_none_answered(nodes))

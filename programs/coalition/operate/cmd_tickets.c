@@ -21,7 +21,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include <time.h>
 
 #define DAY_SECONDS 86400u
@@ -270,12 +269,11 @@ static int tickets_hand_out(const struct tickets_input *in, const struct mk_clai
     if (status != 0)
         return status;
     if (in->json) {
-        print_json(json_pack("{s:o, s:o}", "ticket", json_hex(ticket.p, ticket.n), "claims",
-                             tickets_json_claims(c)));
+        print_report(json_pack("{s:o, s:o}", "ticket", json_hex(ticket.p, ticket.n), "claims",
+                               tickets_json_claims(c)));
     } else {
         tickets_print_claims(c);
-        /* Scripts may take the hex from `issue` even with -o. */
-        if (in->out == NULL || (tickets_is(in, "issue") && !isatty(STDOUT_FILENO)))
+        if (in->out == NULL)
             print_hex(ticket);
     }
     return STATUS_DONE;
@@ -557,7 +555,7 @@ static int tickets_show_bytes(const struct tickets_input *in, struct mk_bytes ti
     } else {
         status = judging ? tickets_judged(in, &s, ticket, &fault) : 0;
         if (status == 0 && in->json)
-            print_json(tickets_show_json(&s, ticket, judging ? &fault : NULL));
+            print_report(tickets_show_json(&s, ticket, judging ? &fault : NULL));
         else if (status == 0)
             tickets_show_text(&s, judging ? &fault : NULL);
         if (status == 0 && fault.text[0] != '\0')

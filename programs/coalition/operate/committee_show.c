@@ -156,7 +156,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
         json_object_set_new(o, "problems", json_string(h->verdict.why));
         if (in->trace)
             json_object_set(o, "trace", v->course);
-        print_json(o);
+        print_report(o);
         return;
     }
     printf("%s: epoch %lld, ", text_at(c, "component"), number_of(c, "epoch"));
@@ -184,7 +184,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
         committee_print_course(v->course);
     if (v->component->trust.in_force.rule != MK_TRUST_ALL)
         owners_print_trust("  ", c);
-    status_print_ordering("  ", ordering, /* verbose= */ false);
+    status_print_ordering("  ", ordering);
     if (lines[0] != '\0')
         printf("put these lines beside its `committee` in every file, the writers' first:\n%s",
                lines);

@@ -268,8 +268,8 @@ static void may_stop_print(const json_t *verdicts, bool json)
     size_t i;
 
     if (json) {
-        print_json(json_pack("{s:b,s:O}", "may_stop", may_stop_is_allowed(verdicts), "committees",
-                             verdicts));
+        print_report(json_pack("{s:b,s:O}", "may_stop", may_stop_is_allowed(verdicts), "committees",
+                               verdicts));
         return;
     }
     json_array_foreach(verdicts, i, v)

@@ -164,7 +164,7 @@ int recover_run(const struct recovering *r, json_t **ret_plan)
     if (!r->json)
         recover_print(*ret_plan);
     else if (!r->accept_loss)
-        print_json(json_pack("{s:O}", "recovery", *ret_plan));
+        print_report(json_pack("{s:O}", "recovery", *ret_plan));
     if (!r->accept_loss)
         return complain(
             STATUS_CHECK, "nothing was changed; to recover, add --accept-loss and %s",

@@ -227,7 +227,7 @@ static void removal_print_done(const struct asking *a)
             printf("  %s\n", MK_HEX(&roster->peers.v[i]));
     }
     if (a->r->json)
-        print_json(json_pack("{s:I, s:O}", "epoch", (json_int_t)roster->epoch, "roster", peers));
+        print_report(json_pack("{s:I, s:O}", "epoch", (json_int_t)roster->epoch, "roster", peers));
     json_decref(peers);
 }
 

@@ -114,9 +114,9 @@ int restore_directory(struct restore *r)
         return status;
     directory_each_store(r, directory_find_code);
     if (r->words.json)
-        print_json(json_pack("{s:o, s:s, s:i, s:o*}", "directory", mk_json_string(r->folder),
-                             "time", time, "written", (int)r->written, "code",
-                             restore_code_json(r)));
+        print_report(json_pack("{s:o, s:s, s:i, s:o*}", "directory", mk_json_string(r->folder),
+                               "time", time, "written", (int)r->written, "code",
+                               restore_code_json(r)));
     else
         printf("restored %u files; %s is as it was at %s\n", r->written, r->folder, time);
     if (!r->words.json)

@@ -388,9 +388,9 @@ void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, uns
                  "repeating the command with --list %s and without --offline",
                  r->out);
     if (r->json)
-        print_json(json_pack("{s:I, s:I, s:s?, s:i, s:O}", "version", (json_int_t)version,
-                             "revoked", (json_int_t)revoked, "file", r->out, "nodes", (int)having,
-                             "unverified", unverified));
+        print_report(json_pack("{s:I, s:I, s:s?, s:i, s:O}", "version", (json_int_t)version,
+                               "revoked", (json_int_t)revoked, "file", r->out, "nodes", (int)having,
+                               "unverified", unverified));
     else
         printf("%zu on the list of %llu, which %u nodes have%s%s\n", revoked,
                (unsigned long long)version, having, r->out != NULL ? ", in " : "",

@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 struct ordering_review {
     json_t *faults;
@@ -250,24 +249,19 @@ static void ordering_print_turns(const char *indent, const json_t *o)
     }
 }
 
-void status_print_faults(const char *indent, const json_t *o, bool shows_all)
+void status_print_faults(const char *indent, const json_t *o)
 {
     const json_t *faults = json_object_get(o, "faults");
 
     for (size_t i = 0; i < json_array_size(faults); i++) {
         const json_t *f = json_array_get(faults, i);
 
-        if (shows_all || strcmp(text_at(f, "kind"), "raft") != 0)
-            printf("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent,
-                   text_at(f, "next"));
+        printf("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent, text_at(f, "next"));
     }
 }
 
-void status_print_ordering(const char *indent, const json_t *o, bool verbose)
+void status_print_ordering(const char *indent, const json_t *o)
 {
-    const bool shows_all = verbose || isatty(STDOUT_FILENO);
-
-    if (shows_all)
-        ordering_print_turns(indent, o);
-    status_print_faults(indent, o, shows_all);
+    ordering_print_turns(indent, o);
+    status_print_faults(indent, o);
 }

@@ -8,10 +8,9 @@
 /** The keys of mk_reports_ordering(), with the hosts' names, and `faults`: a list of
  * {kind, peer, what, next}. The advice fits `path`, which the user has named. Given. */
 json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust, const char *path);
-/** Prints those keys of an object that also has `trust`. Unless verbose, a pipe gets only the
- * faults of members, since scripts read the other lines. */
-void status_print_ordering(const char *indent, const json_t *o, bool verbose);
-/** Only its warnings. Without shows_all, that of a committee on Raft is left out. */
-void status_print_faults(const char *indent, const json_t *o, bool shows_all);
+/** Prints those keys of an object that also has `trust`. */
+void status_print_ordering(const char *indent, const json_t *o);
+/** Only its warnings. */
+void status_print_faults(const char *indent, const json_t *o);
 
 #endif

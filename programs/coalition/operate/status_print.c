@@ -14,7 +14,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
 
@@ -170,8 +169,7 @@ static void status_print_revisions(const json_t *c)
             printf("    %s works by revision %lld; %lld begins once every member is upgraded and "
                    "linked\n",
                    shown_at(r, "machine"), number_of(r, "in_force"), number_of(r, "known"));
-        else if (strchr(text_at(r, "machine"), '+') == NULL && isatty(STDOUT_FILENO) &&
-                 !status_is_brief)
+        else if (strchr(text_at(r, "machine"), '+') == NULL && !status_is_brief)
             printf("    revision %lld is in force\n", number_of(r, "in_force"));
     }
 }
@@ -214,7 +212,7 @@ static void status_print_files(const json_t *c)
     const json_t *files = json_object_get(c, "files");
     struct mk_files_problem problem;
 
-    if (number_of(files, "count") > 0 && isatty(STDOUT_FILENO) && !status_is_brief)
+    if (number_of(files, "count") > 0 && !status_is_brief)
         printf("    %lld files, %lld bytes\n", number_of(files, "count"),
                number_of(files, "bytes"));
     if (mk_files_problem_of(&problem, c))

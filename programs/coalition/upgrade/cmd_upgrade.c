@@ -182,7 +182,7 @@ static int propose_cancel(struct proposing *p)
                           "`coalition host agree NODE HASH --refuse`",
                           p->target.name);
     if (status == 0 && p->words.json)
-        print_json(json_pack("{s:O}", "cancelled", cancelled));
+        print_report(json_pack("{s:O}", "cancelled", cancelled));
     json_decref(cancelled);
     return status;
 }
@@ -360,7 +360,7 @@ static void propose_print_json(struct proposing *p, bool in_force)
         if (d.v[i].agrees)
             json_array_append_new(agreed, json_string(MK_HEX(&d.v[i].peer)));
     }
-    print_json(
+    print_report(
         json_pack("{s:o, s:s, s:o, s:i, s:o, s:I, s:b, s:b}", "hash", json_id(&p->view.hash),
                   "component", p->target.name, "module", json_id(&p->newer->id.hash), "revision",
                   (int)p->newer->manifest.definition.revision, "agreed", agreed, "needed",

@@ -103,7 +103,7 @@ int native_cancel(const struct native_request *r, bool *ret_found)
         status = offer_cancel_own(&p, cancelled, r->component, &MK_ZERO_ID);
     *ret_found = json_array_size(cancelled) > 0;
     if (status == 0 && *ret_found && r->json)
-        print_json(json_pack("{s:O}", "cancelled", cancelled));
+        print_report(json_pack("{s:O}", "cancelled", cancelled));
     json_decref(cancelled);
     host_owner_close(&p.owner);
     return status;
@@ -256,11 +256,11 @@ static void offer_print_json(const struct offering *p, const char *name)
         if (d.v[i].agrees)
             json_array_append_new(agreed, json_string(MK_HEX(&d.v[i].peer)));
     }
-    print_json(json_pack("{s:o, s:s, s:o, s:i, s:o, s:I, s:b}", "hash", json_id(&p->view.hash),
-                         "component", name, "program", json_id(&p->terms.digest), "revision",
-                         (int)p->terms.revision, "agreed", agreed, "needed",
-                         (json_int_t)json_array_size(agreed) + (json_int_t)p->view.missing,
-                         "in_force", p->view.ended));
+    print_report(json_pack("{s:o, s:s, s:o, s:i, s:o, s:I, s:b}", "hash", json_id(&p->view.hash),
+                           "component", name, "program", json_id(&p->terms.digest), "revision",
+                           (int)p->terms.revision, "agreed", agreed, "needed",
+                           (json_int_t)json_array_size(agreed) + (json_int_t)p->view.missing,
+                           "in_force", p->view.ended));
 }
 
 static int offer_report(struct offering *p, const char *name)

@@ -3,9 +3,9 @@
 //!     coalition up examples/superchain.toml --dir run \
 //!         --with examples/price-feed.toml --source price-feed.eur=exec:$PWD/examples/prices
 //!     coalition handshake run -o site
-//!     cargo run --example integrator -- PATH/TO/site CLIENT_FINGERPRINT
+//!     cargo run --example integrator -- PATH/TO/site PIN
 //!
-//! The compiled config names the services, and covers no keys. The client fingerprint, which
+//! The compiled config names the services, and covers no keys. The pin, which
 //! `handshake` prints, does. Get it from the operator by another route than the folder.
 
 use std::time::Duration;
@@ -48,7 +48,7 @@ const SUPERCHAIN: CoalitionConfig = CoalitionConfig {
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
     let [_, handshake, pin] = &Vec::from_iter(std::env::args())[..] else {
-        anyhow::bail!("usage: integrator HANDSHAKE CLIENT_FINGERPRINT");
+        anyhow::bail!("usage: integrator HANDSHAKE PIN");
     };
     let file = File::open_pinned(handshake, pin.parse()?)?;
     anyhow::ensure!(file.fingerprint() == SUPERCHAIN.stable_id(), "it is another coalition");

@@ -42,10 +42,10 @@ impl Bond {
         component: &Component,
         pin: Option<UniqueId>,
     ) -> Result<Self> {
-        let (agent, path) = (network.agent.clone(), file.path.clone());
-        let (name, expect) = (sys::hex(component.stable_id), sys::hex(file.pin));
+        let (agent, read) = (network.agent.clone(), file.clone());
+        let name = sys::hex(component.stable_id);
         let open = move |on: &Local| {
-            let (path, name, expect) = (path.as_ptr(), name.as_ptr(), expect.as_ptr());
+            let (path, name, expect) = (read.path.as_ptr(), name.as_ptr(), read.expect()?);
             let pin = pin.as_ref().map_or(ptr::null(), ptr::from_ref);
             let (mut lines, mut grown) = (sys::Bytes::NONE, sys::Bytes::NONE);
             // SAFETY: this is the agent's thread. The bond copies its arguments, and the lines are

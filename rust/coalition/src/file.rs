@@ -9,7 +9,6 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::datum::{decode, encode, read};
-use crate::warning::warn_once;
 use crate::{AclClause, CoalitionConfig, Datum, Error, ErrorKind, Hasher, Result, UniqueId, sys};
 
 /// The shape of a surface. The crate has handles for streams and maps.
@@ -189,8 +188,9 @@ impl Drop for Parsed {
 
 /// A coalition, organism or lattice file, a handshake, or a directory of `coalition up`.
 ///
-/// A fingerprint does not cover the keys of operators and committees, so get the file from a
-/// source that you trust. Binding reads it again, and refuses it if its fingerprint has changed.
+/// A fingerprint does not cover the keys of operators and committees, so pin the file, or get it
+/// from a source that you trust.
+/// Binding reads it again, and refuses it if its fingerprint has changed.
 ///
 /// ```
 /// # std::env::set_current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).unwrap();
@@ -202,18 +202,10 @@ impl Drop for Parsed {
 pub struct File {
     parsed: Arc<Parsed>,
     pub(crate) path: CString,
-    /// What it must still have when a bond reads it again.
-    pub(crate) pin: UniqueId,
+    /// What it must still have when a bond reads it again, in hex.
+    pin: Option<CString>,
     fingerprint: UniqueId,
     components: Arc<[Component]>,
-}
-
-fn warn_of_plain_pin() {
-    warn_once(
-        "the expected fingerprint covers no keys, so a file with other hosts or operators has it \
-         too; ask the operator for the client fingerprint, which `coalition handshake` prints, and \
-         expect that, as with `File::open_pinned`",
-    );
 }
 
 impl File {
@@ -222,17 +214,12 @@ impl File {
         Self::read(path.as_ref(), None)
     }
 
-    /// The same, but it fails with [`ErrorKind::Identity`] unless the handshake has this client
-    /// fingerprint, which covers its keys. Get that from the operator by another route.
+    /// The same, but it fails with [`ErrorKind::Identity`] unless the handshake has this pin, which
+    /// covers its keys and calls. Get that from the operator by another route.
     ///
-    /// A full or trust fingerprint works too. The plain [`fingerprint`](Self::fingerprint) covers
-    /// no keys, and gives a warning on standard error.
-    pub fn open_pinned(path: impl AsRef<Path>, client_fingerprint: UniqueId) -> Result<Self> {
-        let file = Self::read(path.as_ref(), Some(client_fingerprint))?;
-        if file.fingerprint == client_fingerprint {
-            warn_of_plain_pin();
-        }
-        Ok(file)
+    /// The [`fingerprint`](Self::fingerprint) covers no keys, and is refused.
+    pub fn open_pinned(path: impl AsRef<Path>, pin: UniqueId) -> Result<Self> {
+        Self::read(path.as_ref(), Some(pin))
     }
 
     fn read(path: &Path, pin: Option<UniqueId>) -> Result<Self> {
@@ -256,16 +243,33 @@ impl File {
         };
         let (fingerprint, components): (_, Vec<Component>) = decode(&described)?;
         let components = components.iter().map(|c| c.with_surfaces(c.declared.clone())).collect();
-        let pin = pin.unwrap_or(fingerprint);
-        Ok(Self { parsed: Arc::new(parsed), path, pin, fingerprint, components })
+        Ok(Self { parsed: Arc::new(parsed), path, pin: digits, fingerprint, components })
+    }
+
+    /// The argument `expect` of a function that reads the file again; lent from `self`.
+    /// Without a pin it is null, and the file must still have its fingerprint.
+    pub(crate) fn expect(&self) -> Result<sys::Text> {
+        if let Some(pin) = &self.pin {
+            return Ok(pin.as_ptr());
+        }
+        let mut digits = [0u8; 65];
+        // SAFETY: the path is terminated, and the digits have room for an id and its NUL.
+        sys::check(|err| unsafe {
+            sys::mkf_file_id(self.path.as_ptr(), digits.as_mut_ptr().cast(), err)
+        })?;
+        if digits == sys::hex(self.fingerprint).as_bytes_with_nul() {
+            return Ok(ptr::null());
+        }
+        let path = self.path.to_string_lossy();
+        let text = format!("{path} has become the file of another coalition; open it again");
+        Err(Error::new(ErrorKind::Identity, text))
     }
 
     /// The same, but it fails with [`ErrorKind::Identity`] unless the file is of this coalition.
-    /// That covers no keys, so it warns on standard error; prefer [`open_pinned`](Self::open_pinned).
+    /// That catches a wrong file. Only [`open_pinned`](Self::open_pinned) catches a forged one.
     pub fn open_checked(config: &CoalitionConfig, path: impl AsRef<Path>) -> Result<Self> {
         let (file, expected) = (Self::open(&path)?, config.stable_id());
         if file.fingerprint == expected {
-            warn_of_plain_pin();
             return Ok(file);
         }
         let text = format!(

@@ -346,14 +346,14 @@ impl File {
             return Err(Error::new(ErrorKind::Invalid, "a copy cannot be followed"));
         }
         let folder = sys::text(folder.as_ref().as_os_str().as_encoded_bytes())?;
-        let (name, pin) = (sys::text(component)?, sys::hex(self.pin));
+        let (name, pin) = (sys::text(component)?, self.expect()?);
         // SAFETY: the texts are terminated and outlive the call.
         let reader = sys::make(|ret, err| unsafe {
             sys::mkf_history_new_folder(
                 ret,
                 folder.as_ptr(),
                 self.path.as_ptr(),
-                pin.as_ptr(),
+                pin,
                 name.as_ptr(),
                 err,
             )

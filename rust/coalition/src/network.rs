@@ -161,7 +161,7 @@ impl Network {
     }
 
     /// Opens it on the file of this coalition, and refuses the file of any other. That covers no
-    /// keys, so it warns; prefer a file from [`File::open_pinned`].
+    /// keys, so for a handshake that you download, use [`File::open_pinned`].
     pub async fn open(config: &CoalitionConfig<'_>, file: impl AsRef<Path>) -> Result<Self> {
         Self::builder().file(&File::open_checked(config, file)?).open().await
     }

@@ -143,6 +143,7 @@ unsafe extern "C" {
     pub fn mkf_loop_wait(e: *mut Env, wait_ms_max: u32);
     pub fn mkf_loop_wake(e: *mut Env);
 
+    pub fn mkf_file_id(path: Text, hex: *mut c_char, err: Err) -> c_int;
     pub fn mkf_file_new_pinned(ret: *mut *mut File, path: Text, expect: Text, err: Err) -> c_int;
     pub fn mkf_file_free(f: *mut File);
     pub fn mkf_file_describe(f: *const File, ret: *mut Bytes);

@@ -3,8 +3,8 @@ import {CoalitionError, connect} from 'coalition-client';
 import {bank} from './bank.js';
 import {club} from './club.js';
 
-/** @param {import('coalition-client').Answer} [answer] */
-const brief = (answer) => answer && {value: answer.value, verified: answer.verified};
+/** @param {import('coalition-client').CallAnswer} [answer] */
+const brief = (answer) => answer && {value: answer.value, certified: answer.certified};
 
 export function visitor() {
   /** @type {import('coalition-client').Client} */

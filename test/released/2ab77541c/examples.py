@@ -33,6 +33,8 @@ def example(name, program=PROGRAM, **variables):
     folder = Path(tempfile.mkdtemp(dir=SCRATCH.name))
     shutil.copytree(pristine('examples') / name, folder, dirs_exist_ok=True)
     (folder / 'here').mkdir(exist_ok=True)
+    for text in folder.glob('*.md'):  # the upgrade step: a new handshake has one pin
+        text.write_text(text.read_text(encoding='utf-8').replace('client_fingerprint', 'pin'), encoding='utf-8')
     with environment():
         page = run_page.Page(str(folder), [program])
     page.env |= {'SOURCE': str(pristine('examples') / 'source'), **variables}

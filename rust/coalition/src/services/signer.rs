@@ -200,8 +200,8 @@ impl<M: SignableMessage> Signer<M> {
         let (file, component) = find(network, signer.into())?;
         let (agent, file, component) = (network.agent.clone(), file.clone(), component.clone());
         let open = move |on: &Local| {
-            let (name, expect) = (sys::hex(component.stable_id), sys::hex(file.pin));
-            let (path, name, expect) = (file.path.as_ptr(), name.as_ptr(), expect.as_ptr());
+            let name = sys::hex(component.stable_id);
+            let (path, name, expect) = (file.path.as_ptr(), name.as_ptr(), file.expect()?);
             let (mut key, mut key_digest) = (sys::Bytes::NONE, UniqueId::ZERO);
             // SAFETY: this is the agent's thread. The client keeps none of the texts, and lends
             // the key until it is closed.

@@ -64,11 +64,12 @@ impl SealClient {
             return Ok((turn, client));
         }
         let bond = self.network.bind(Target::InLattice(self.lattice.0, "zipnet")).await?;
-        let (name, expect) = (sys::hex(bond.component().stable_id), sys::hex(bond.file.pin));
+        let name = sys::hex(bond.component().stable_id);
         let kept = bond.clone();
         // SAFETY: call() gives an open bond, on its thread, and the handle keeps that bond.
         let open = move |on: &Local, b| unsafe {
-            let (path, name, expect) = (kept.file.path.as_ptr(), name.as_ptr(), expect.as_ptr());
+            let (path, name, expect) =
+                (kept.file.path.as_ptr(), name.as_ptr(), kept.file.expect()?);
             let client = sys::make(|ret, err| {
                 sys::mkf_zipnet_open(on.agent, b, ret, path, name, expect, err)
             })?;

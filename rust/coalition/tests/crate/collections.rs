@@ -282,6 +282,8 @@ async fn mistakes_get_errors_that_name_them() {
     fails(Key::read(folder.0.join("shop.toml")), ErrorKind::Malformed, "no key file");
     let other = CoalitionConfig::new("other");
     fails(Network::open(&other, up.dir()).await, ErrorKind::Identity, "built for other");
+    let name = File::open(up.dir()).unwrap().fingerprint();
+    fails(File::open_pinned(up.dir(), name), ErrorKind::Identity, "ask the operator for the pin");
     fails(network.bind("shoe").await, ErrorKind::NotFound, "the files have shop");
     let shop = OrganismRef::by_stable_id("shop", UniqueId::of_instance("shop"));
     fails(network.bind(&shop.pinned(UniqueId::hash(b"?"))).await, ErrorKind::Refused, "pin");

@@ -53,7 +53,7 @@ async fn superchain() {
 
     folder.coalition("handshake run -o site");
     let facts = std::fs::read_to_string(folder.0.join("site/ethereum.superchain.json")).unwrap();
-    let pin = facts.split_once("\"client_fingerprint\"").unwrap().1.split('"').nth(1).unwrap();
+    let pin = facts.split_once("\"pin\"").unwrap().1.split('"').nth(1).unwrap();
     let said = folder.example("integrator", &["site", pin]);
     for words in ["card oracle", "tick ", "round ", "EUR/USD 1.", "a burst"] {
         has(&said, words);
