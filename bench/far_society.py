@@ -63,7 +63,7 @@ class Agent:
 
     def __init__(self, society: Society, home: str, *invitation: str) -> None:
         self.society, self.home = society, society.wan.dir / home
-        joined = society.run('desk', 'agent', 'join', *invitation, '-o', home, '--yes', '--timeout', PATIENCE_S, '--json')
+        joined = society.run('desk', 'agent', 'join', '--no-offline', '--no-keep-tasks', *invitation, '-o', home, '--yes', '--timeout', PATIENCE_S, '--json')
         self.name = json.loads(joined)['name']
         (self.home / 'mandate.toml').write_text(MANDATE)
 

@@ -9,6 +9,7 @@ import queue
 import signal
 import socket
 import struct
+import re
 import subprocess
 import sys
 import tempfile
@@ -24,6 +25,7 @@ EXAMPLES = pathlib.Path(ROOT, 'examples', 'agents')
 LONG = os.environ.get('TEST_LONG') == '1'
 MODERN, META = '2026-07-28', 'io.modelcontextprotocol/'
 PERSON = {META + 'clientCapabilities': {'elicitation': {'form': {}}}}
+NAME_FIELD = re.compile(r'(\w+_)?(by|sponsor|worker|labels?)|from|assignee|reviewer|author|reply_to|name')
 MANDATE = '''[may]
 say = "60/h"
 forecast = "60/h"
@@ -32,6 +34,7 @@ post_task = "99/h"
 take_task = "99/h"
 finish_task = "99/h"
 review_task = "99/h"
+update_task = "99/h"
 bid = "confirm 20/d"
 [spend]
 per_act = 50_000
@@ -110,6 +113,17 @@ class Bed:
         """The status of `check proof`, and its complaint or its reason for refusing."""
         status, out, err = run('check', 'proof', self.write('answer.json', json.dumps(answer)), '--trust', self.file, *options)
         return status, err + out if status else err
+
+
+def plain_names(value, key=''):
+    """An MCP answer with its names as programs get them: "bob" in place of {"untrusted": "bob"}."""
+    if isinstance(value, list):
+        return [plain_names(item) for item in value]
+    if not isinstance(value, dict) or key == 'untrusted':
+        return value
+    if list(value) == ['untrusted'] and NAME_FIELD.fullmatch(key):
+        return value['untrusted']
+    return {name: plain_names(item, name) for name, item in value.items()}
 
 
 def stop_gateways(folder):
@@ -236,7 +250,7 @@ class Door(Child):
         return self.exchange(self.calling(tool, arguments, **params))
 
     def value(self, tool, **arguments):
-        return self.call(tool, arguments)['result']['structuredContent']
+        return plain_names(self.call(tool, arguments)['result']['structuredContent'])
 
     def tool(self, tool, **arguments):
         value = self.value(tool, **arguments)
@@ -246,7 +260,7 @@ class Door(Child):
     def fails(self, code, tool, **arguments):
         result = self.call(tool, arguments)['result']
         assert result.get('isError') and result['structuredContent']['error']['code'] == code, result
-        return result['structuredContent']['error']
+        return plain_names(result['structuredContent']['error'])
 
     def newest(self, surface):
         return self.tool('read', surface=surface, limit=1, wait_s=50)['items'][0]

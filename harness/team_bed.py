@@ -83,7 +83,8 @@ class Team:
         return file
 
     def join(self, name: str, *options: object) -> Any:
-        return self.ask('agent', 'join', self.invite(name, *options), '--yes', '--timeout', PATIENCE)
+        """An agent whose calls fail while the hosts are away, and whose tasks are free once its claims end."""
+        return self.ask('agent', 'join', self.invite(name, *options), '--yes', '--no-offline', '--no-keep-tasks', '--timeout', PATIENCE)
 
     def host(self, name: str, by: str = 'team') -> Host:
         self.does('society', 'add-host', by, '--name', name, '-o', f'{name}.seat')

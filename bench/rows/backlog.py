@@ -20,7 +20,7 @@ class Door:
         self.home, self.acts = run.parent / 'reader', 0
         subprocess.run([b.coalition, 'agent', 'new', 'reader', '-o', self.home], check=True, capture_output=True)
         (self.home / 'mandate.toml').write_text(
-            'compatibility = "0.3"\nmay = { take_task = "9999/h", finish_task = "9999/h", post_task = "9999/h" }\n')
+            'may = { take_task = "9999/h", finish_task = "9999/h", post_task = "9999/h" }\n')
         self.process = subprocess.Popen([b.coalition, 'mcp', run, '--home', self.home, '--timeout', '60'],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.rpc('initialize', protocolVersion='2025-11-25', capabilities={}, clientInfo={'name': 'bench', 'version': '1'})

@@ -44,7 +44,7 @@ class OldSociety(Servers):
 
     def join(self) -> str:
         name = next(self.names)
-        self.run('agent', 'join', 'team', '--name', name)
+        self.run('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', name)
         mandate = self.dir / name / 'mandate.toml'
         mandate.write_text(re.sub(r'"\d+/h"', '"9999/h"', mandate.read_text()))
         return name

@@ -58,7 +58,7 @@ class Society(Servers):
         self.run('society', 'new', 'team', '--at', f'127.0.0.1:{port}')
         self.spawn([self.bench.coalition, 'host', 'start', '--unsupervised', str(self.dir / 'team')])
         wait_for('the host', lambda: 'ready' in (self.dir / 'log').read_text() or None)
-        self.run('agent', 'join', 'team', '--name', 'ann')
+        self.run('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann')
         (self.dir / 'ann/mandate.toml').write_text('[may]\nimport = "9/h"\npost_task = "9999/h"\ntake_task = "9/h"\n')
         self.spawn([self.bench.coalition, 'agent', 'run', str(self.dir / 'ann')])
         self.gateway = self.processes[-1]

@@ -10,7 +10,7 @@ organisms_src += files('tools/a2a_status.c', 'tools/a2a_tasks.c', 'tools/artifac
   'tools/wait.c', 'tools/wallet.c', 'tools/workspace.c', 'tools/write.c')
 organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
   'tools/tasks/tags.c', 'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
-organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
+organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c',
   'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c', 'tools/tasks/take_next.c',
   'tools/tasks/view.c')
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c', 'tools/tasks/source_fields.c')
@@ -43,7 +43,7 @@ organisms_tests += {'gateway_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c',
   'commands/trial_record.c', 'commands/interruption.c')
-organisms_src += files('directory/behaviour.c', 'directory/served.c', 'calls/scope.c')
+organisms_src += files('past/convert.c', 'protocols/mcp_names.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/worktrees.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('data/git_urls.c', 'directory/checkout.c', 'directory/defaults.c', 'directory/git.c', 'directory/repository.c')
 organisms_src += files('calls/connection.c', 'calls/moves.c', 'calls/site.c', 'directory/repositories.c', 'protocols/mcp_roots.c',
@@ -79,7 +79,7 @@ organisms_live += {'gateway_sharing': files('test/live_sharing.py')}
 organisms_src += files('protocols/brief.c', 'tools/tasks/aside.c', 'tools/tasks/resumed.c', 'tools/tasks/titles.c', 'tools/tasks/withheld.c')
 organisms_live += {'gateway_aside': files('test/live_aside.py'), 'gateway_withholding': files('test/live_withholding.py')}
 organisms_live += {'gateway_tasks': files('test/live_tasks.py'), 'gateway_task_edits': files('test/live_task_edits.py')}
-organisms_live += {'gateway_compatibility': files('test/live_compatibility.py')}
+organisms_live += {'gateway_conversion': files('test/live_conversion.py')}
 organisms_live += {'gateway_reach': files('test/live_reach.py')}
 organisms_live += {'gateway_far_claims': files('test/live_far_claims.py')}
 organisms_live += {'gateway_retries': files('test/live_retries.py')}

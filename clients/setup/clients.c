@@ -190,7 +190,7 @@ static void clients_copy_variable(struct client *c, struct setup_file *f, const 
                   table, society_quote(c->arena, c->plan->agent));
 }
 
-/* Releases up to 0.4.0 started Cursor's server with `env -C DIR PROGRAM mcp`, but not every `env`
+/* A stored entry may start Cursor's server with `env -C DIR PROGRAM mcp`, but not every `env`
  * has that option. */
 static void clients_replace_env(struct client *c, struct setup_file *f, const char *key)
 {
@@ -210,9 +210,9 @@ static void clients_server(struct client *c, struct setup_file *f, const char *k
     struct setup_plan *p = c->plan;
 
     c->server = clients_server_name(c, servers);
-    c->entry = (struct setup_entry){f, key, c->server};
     f->has_entry = true;
     old = json_object_get(servers, c->server);
+    c->entry = (struct setup_entry){f, key, c->server, old == NULL};
     if (p->undo) {
         if (old != NULL)
             setup_set(p, f, SETUP_PATH(key, c->server), NULL);

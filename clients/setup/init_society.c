@@ -194,15 +194,15 @@ static int init_society_start(struct setup_init *x)
 
 /* --- the agent -------------------------------------------------------------------------------- */
 
-static int init_society_join(struct setup_init *x, bool is_new)
+static int init_society_join(struct setup_init *x)
 {
     struct coa_tool *t = x->tool;
-    const char *name = web_get_text(x->record, "name"), *on = is_new ? "" : NULL;
-    const int status = setup_step_run(t, society_join,
-                                      SETUP_WORDS("INVITATION", x->host, "--name", name, "-o",
-                                                  x->agent, "--offline", on, "--keep-tasks", on,
-                                                  "--new-key", coa_tool_word(t, "--new-key", 0),
-                                                  "--timeout", coa_tool_word(t, "--timeout", 0)));
+    const char *name = web_get_text(x->record, "name");
+    const int status =
+        setup_step_run(t, society_join,
+                       SETUP_WORDS("INVITATION", x->host, "--name", name, "-o", x->agent,
+                                   "--new-key", coa_tool_word(t, "--new-key", 0), "--timeout",
+                                   coa_tool_word(t, "--timeout", 0)));
 
     if (status == 0)
         setup_init_changed(x, "Added the agent %s", name);
@@ -218,7 +218,7 @@ static int init_society_add_agent(struct setup_init *x)
         return 0;
     if (is_new && door_path_exists(x->agent)) /* an earlier attempt broke off */
         status = init_society_rename(x, x->agent, init_society_beside(x, x->agent));
-    return status != 0 ? status : init_society_join(x, is_new);
+    return status != 0 ? status : init_society_join(x);
 }
 
 int setup_init_society(struct setup_init *x)

@@ -74,6 +74,7 @@ size_t setup_list_folder(struct setup_plan *p, struct setup_file *f, size_t at, 
 struct setup_entry {
     struct setup_file *file;
     const char *section, *name;
+    bool is_new;
 };
 
 /** Plans the settings of a coding agent (clients.c), or the pre-commit hook (git.c). */

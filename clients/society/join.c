@@ -545,7 +545,7 @@ static int join_run(struct joining *j, bool host)
     if (status == 0)
         status = own ? join_own(j, &done) : join_ask(j, true);
     if (status == 0 && !host && !j->has_key)
-        status = society_mandate_choose(t, &j->mandate, j->invitation.mandate, /* asks= */ !own);
+        status = society_mandate_choose(t, &j->mandate, j->invitation.mandate, j->lease_s != 0);
     if (status == 0 && !own)
         status = join_confirm(j);
     if (status == 0 && !host && j->has_key)

@@ -6,8 +6,6 @@
 #include "gateway/door.h"
 #include "supervisor/supervisor.h"
 
-#include <unistd.h>
-
 #define JOIN_MANDATE_MAX (1u << 20)
 
 /* Of what a mandate can allow, only files, money and calls reach beyond the society, and only
@@ -36,28 +34,27 @@ int society_mandate_review(struct society_mandate *io, struct mk_str proposed,
     return 0;
 }
 
-/* Programs of earlier releases do not expect offline work or kept tasks. So only a flag turns each
- * on, or a person who sees the proposal and is asked anyway; the inviter's mandate cannot. */
-static bool join_turns_on(struct coa_tool *t, const char *on, const char *off, bool asks)
+/* The inviter has no say in these two. A job does not come back to deliver its queue or to continue
+ * a task, so for it they are off. */
+static bool join_turns_on(struct coa_tool *t, const char *on, const char *off, bool is_job)
 {
-    return coa_tool_has(t, on) || (asks && !coa_tool_has(t, off) && !coa_tool_has(t, "--yes") &&
-                                   isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
+    return coa_tool_has(t, on) || (!is_job && !coa_tool_has(t, off));
 }
 
 int society_mandate_choose(struct coa_tool *t, struct society_mandate *io, struct mk_str proposed,
-                           bool asks)
+                           bool is_job)
 {
     struct mk_buf text = {0};
     struct mk_fault fault;
     int rv;
 
-    io->offline = join_turns_on(t, "--offline", "--no-offline", asks);
+    io->offline = join_turns_on(t, "--offline", "--no-offline", is_job);
     mk_buf_put(&text, proposed.p, proposed.n);
     rv = door_mandate_set_offline(&text, "the proposed mandate", io->offline, &fault);
     if (rv == 0)
-        rv = door_mandate_set_keep_tasks(&text, "the proposed mandate",
-                                         join_turns_on(t, "--keep-tasks", "--no-keep-tasks", asks),
-                                         &fault);
+        rv = door_mandate_set_keep_tasks(
+            &text, "the proposed mandate",
+            join_turns_on(t, "--keep-tasks", "--no-keep-tasks", is_job), &fault);
     io->text = mk_arena_printf(&t->arena, "%s", mk_buf_text(&text));
     mk_buf_done(&text);
     return coa_tool_fail(t, rv, &fault);

@@ -13,9 +13,9 @@ struct society_mandate {
 /** Sets io->warning. MK_EINVALID: the inviter's proposal is no mandate. */
 int society_mandate_review(struct society_mandate *io, struct mk_str proposed,
                            struct mk_fault *reterr);
-/** Sets io->text and io->offline. asks: the user is to confirm. Returns an exit status. */
+/** Sets io->text and io->offline.  Returns an exit status. */
 int society_mandate_choose(struct coa_tool *t, struct society_mandate *io, struct mk_str proposed,
-                           bool asks);
+                           bool is_job);
 /** Changes an existing mandate only where a flag says so. Returns an exit status. */
 int society_mandate_change(struct coa_tool *t, const char *path);
 

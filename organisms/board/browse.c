@@ -348,7 +348,8 @@ static int browse_filter(struct coa_tool *t, struct board_filter *ret)
                                  .after = mk_str_of(coa_tool_word_or(t, "--after", "")),
                                  .limit = mk_max(limit, 1)};
     if (board_filter_by_word(ret, mk_str_of(coa_tool_word_or(t, "--state", "open")),
-                             key != NULL ? &key->peer : NULL))
+                             key != NULL ? &key->peer : NULL) &&
+        !ret->only_withheld)
         return 0;
     return coa_tool_misuse(t,
                            "--state: open, ready, blocked, held, review, done, failed, cancelled "

@@ -270,9 +270,7 @@ enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct b
 {
     const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
 
-    return stage == board_stage_Open && board_copy_withholds(c, card) && !c->lists_withheld_as_open
-               ? board_stage_Blocked
-               : stage;
+    return stage == board_stage_Open && board_copy_withholds(c, card) ? board_stage_Blocked : stage;
 }
 
 /* A withheld task is Blocked. A blocked task's ancestors are read too, for its row. */
@@ -471,13 +469,21 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
+bool board_filter_has_stage(const struct board_filter *f, unsigned stage, bool withheld)
+{
+    return (f->stages & 1u << stage) != 0 && !(withheld ? f->omits_withheld : f->only_withheld);
+}
+
 bool board_filter_by_word(struct board_filter *io, struct mk_str word, const struct mk_peer *me)
 {
     io->stages = mk_str_is(word, "open") ? BOARD_UNFINISHED : 0;
     for (unsigned i = 0; i < BOARD_STAGES; i++)
         if (mk_str_is(word, board_stage_names[i]) || mk_str_is(word, "all"))
             io->stages |= 1u << i;
-    if (me != NULL && mk_str_is(word, "mine")) {
+    io->only_withheld = mk_str_is(word, BOARD_WITHHELD);
+    if (io->only_withheld) {
+        io->stages = BOARD_STAGE(Blocked);
+    } else if (me != NULL && mk_str_is(word, "mine")) {
         io->stages = BOARD_UNFINISHED;
         io->worker = me;
     } else if (me != NULL && mk_str_is(word, "posted")) {
@@ -557,16 +563,18 @@ static void listing_add_backlog(const struct board_copy *c, struct board_page *i
            n[BOARD_PRIORITIES] = {0};
 
     for (size_t i = 0; i < c->n; i++) {
-        struct board_brief b = listing_brief(c, i);
+        const struct board_brief b = listing_brief(c, i);
+        const bool withheld =
+            b.stage == board_stage_Blocked && c->cards[i].stage.tag != board_stage_Blocked;
 
-        if (c->lists_withheld_as_open && b.stage == board_stage_Blocked &&
-            board_stage_at(&c->cards[i], c->now_ms) == board_stage_Open &&
-            board_copy_withholding(c, &c->cards[i]).until_ms != 0)
-            b.stage = board_stage_Open;
         if (!passes_all && !board_filter_passes(c, f, &c->cards[i]))
             continue;
         io->counts[b.stage]++;
-        if (n[b.priority] < room && (f->stages & 1u << b.stage) != 0 &&
+        io->withheld += withheld;
+        if (!board_filter_has_stage(f, b.stage, withheld))
+            continue;
+        io->total++;
+        if (n[b.priority] < room &&
             (b.priority == from.priority ? b.posted >= from.posted : b.priority > from.priority))
             kept[b.priority * room + n[b.priority]++] = i;
     }
@@ -641,7 +649,7 @@ int board_copy_list(const struct board_copy *c, struct board_page *ret,
         rv = listing_count_done(c, &ret->counts[board_stage_Done], f);
     if (rv == 0 && wants_done && ret->next == NULL)
         rv = listing_add_done(c, ret, f, among_done ? &from_done : NULL);
-    for (unsigned i = 0; i < BOARD_STAGES; i++)
-        ret->total += (f->stages & 1u << i) != 0 ? ret->counts[i] : 0;
+    if (wants_done)
+        ret->total += ret->counts[board_stage_Done];
     return rv;
 }

@@ -16,6 +16,7 @@
 
 /** "ready", "blocked", "held", "review", "done", "failed", "cancelled" */
 extern const char *const board_stage_names[BOARD_STAGES];
+#define BOARD_WITHHELD "withheld" /* the name of a task that is Blocked only by withholding.h */
 /** Its stage; but a task whose lease has ended is Open, since anybody may take it. */
 enum board_stage_tag board_stage_at(const struct board_card *card, uint64_t now_ms);
 /** Copies into a card what it repeats of the map `tasks`. */
@@ -91,8 +92,6 @@ struct board_copy {
     const struct board_brief *briefs;
     /* Of board_copy_family(), or NULL: then no task counts as withheld. */
     struct board_family *family;
-    /* Lists show a withheld task as Open, as 0.4.0 did. It is still not picked. */
-    bool lists_withheld_as_open;
     /* The tags that the caller asks for. Lists and picks do not count a task as postponed if
      * board_postponed_is_wanted(). ClaimNext knows no such exception. */
     struct board_tags asked;
@@ -161,9 +160,10 @@ struct board_filter {
     const void *shares_arg;
     bool whole_archive; /* as `query`: a search covers all archived tasks, not only the recent ones
                          */
-    unsigned priority_below; /* 0: any priority */
-    uint64_t since_ms;       /* the earliest `updated_ms` */
-    /* Any further condition; may be NULL. */
+    unsigned priority_below;            /* 0: any priority */
+    uint64_t since_ms;                  /* the earliest `updated_ms` */
+    bool omits_withheld, only_withheld; /* among the Blocked tasks */
+                                        /* Any further condition; may be NULL. */
     bool (*passes)(const void *arg, const struct board_card *card, const struct board_detail *d);
     const void *passes_arg;
 };
@@ -174,8 +174,10 @@ bool board_filter_passes_detail(const struct board_filter *f, const struct board
 /** Does the filter let the task through, but for its stages? */
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
                          const struct board_card *card);
-/** Sets the stages, author and worker for a word: a stage's name, "open" (unfinished), "all", and
- * "mine" or "posted", which need `me`. False: it is none of them. */
+/** Does it ask for that stage? `withheld`: the task is Blocked only because it is withheld. */
+bool board_filter_has_stage(const struct board_filter *f, unsigned stage, bool withheld);
+/** Sets the stages, author and worker for a word: a stage's name, BOARD_WITHHELD, "open"
+ * (unfinished), "all", and "mine" or "posted", which need `me`. False: it is none of them. */
 bool board_filter_by_word(struct board_filter *io, struct mk_str word, const struct mk_peer *me);
 
 struct board_page {
@@ -185,6 +187,7 @@ struct board_page {
     size_t counts[BOARD_STAGES]; /* of what the filter lets through but for its stages */
     bool counts_done; /* false: nobody asked for done tasks, and they would take a walk */
     const char *next; /* NULL: this is the last page */
+    size_t withheld;  /* of the Blocked ones in `counts` */
     /* By door_board_list(): archived tasks that were too old to search, or that no host has. */
     size_t left_out, unavailable;
 };

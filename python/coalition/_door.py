@@ -58,10 +58,7 @@ def _exception_for_code(error: dict[str, Any]) -> Exception:
 
 
 def exception_of(error: dict[str, Any]) -> Exception:
-    failure = _exception_for_code(error)
-    if 'cause' not in error:  # the running gateway is of an earlier release
-        return failure
-    return with_cause(failure, error['cause'], error['applied'], error.get('words'))
+    return with_cause(_exception_for_code(error), error['cause'], error['applied'], error.get('words'))
 
 
 def rule(name: str, **arguments: Any) -> Any:

@@ -42,7 +42,6 @@ def _history(task: dict[str, Any]) -> Sequence[HistoryEntry]:
 
 
 def _given(**arguments: Any) -> dict[str, Any]:
-    """A gateway of an earlier release refuses an argument that it does not know, even if it is None."""
     return {name: value for name, value in arguments.items() if value is not None}
 
 
@@ -50,7 +49,7 @@ def _given(**arguments: Any) -> dict[str, Any]:
 class TaskInfo:
     """A task as the board certifies it. Its title, tags, text and result were written by others."""
     task: str  # its short id
-    state: str  # ready, blocked, held, review, done, failed or cancelled
+    state: str  # ready, blocked, withheld, held, review, done, failed or cancelled
     by: str
     worker: Optional[str] = None
     title: Optional[str] = None  # in lists
@@ -193,8 +192,7 @@ class Tasks:
     @contextlib.asynccontextmanager
     async def task(self, ref: Optional[str] = None, *, minutes: int = 10, tags: Sequence[str] = ()) -> AsyncIterator[Task]:
         """Takes that task for `minutes`, or waits for one with any of `tags`. Unless the block calls done(),
-        fail() or give_back(), it has failed if the block raised an Exception, and is given back otherwise.
-        With the behaviour of 0.2.0 (docs/reference/compatibility.md) it is given back in both cases."""
+        fail() or give_back(), it has failed if the block raised an Exception, and is given back otherwise."""
         taken = await self._take(ref, minutes, tags)
         task = Task(self, taken['ref'], _text(taken['untrusted']), id=taken['task'], after=taken.get('after', ()),
                     attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'),
@@ -203,7 +201,7 @@ class Tasks:
         try:
             yield task
         except Exception as e:
-            if not task.finished and taken.get('compatibility') != '0.2':
+            if not task.finished :
                 with contextlib.suppress(MosaikError):
                     await task.fail(type(e).__name__)  # its message may hold a secret
             raise
@@ -236,7 +234,7 @@ class Task:
 
     async def extend(self, minutes: int = 10) -> None:
         """Keeps the task for at least so long from now, and refreshes `text`. Stale: it has gone to another."""
-        taken = await self.agent._on_board('take_task', None, task=self.id or self.ref, minutes=minutes, extra={'extend': True})
+        taken = await self.agent._on_board('take_task', None, task=self.id or self.ref, minutes=minutes)
         self.text, self.history = _text(taken['untrusted']), _history(taken)
 
     async def note(self, text: str, *, once: Optional[str] = None) -> None:

@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 from program import PROGRAM
 from tap import PATIENCE
 
-TOOLS = 'post_task', 'take_task', 'finish_task', 'review_task', 'say', 'mail', 'hold', 'attach', 'fetch'
+TOOLS = 'post_task', 'update_task', 'take_task', 'finish_task', 'review_task', 'say', 'mail', 'hold', 'attach', 'fetch'
 
 
 def mandate(*confirmed):
@@ -17,7 +17,7 @@ def mandate(*confirmed):
 
 
 def join_alice_and(team, *guests):
-    team.ask('agent', 'join', 'team', '--name', 'alice')
+    team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'alice')
     for name in guests:
         team.join(name)
     for name in 'alice', *guests:

@@ -31,8 +31,8 @@ def do(team, home, *words):
 
 
 def join(team, source, home, *options):
-    team.does('agent', 'join', source, '-o', home, '--yes', '--timeout', PATIENCE, *options)
-    (team.folder / home / 'mandate.toml').write_text(mandate() + 'update_task = "99/h"\nwrite = "99/h"\n')
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', source, '-o', home, '--yes', '--timeout', PATIENCE, *options)
+    (team.folder / home / 'mandate.toml').write_text(mandate() + 'write = "99/h"\n')
 
 
 def news_up_to(team, text):
@@ -185,7 +185,7 @@ def editor(team):
         raise Missing('no Chromium: run tools/setup page')
     task = do(team, 'alice', 'post_task', 'A duplicate')['task']
     team.does('society', 'role', 'team', 'bob', 'editor')
-    (team.folder / 'bob/mandate.toml').write_text(mandate() + 'update_task = "99/h"\n')
+    (team.folder / 'bob/mandate.toml').write_text(mandate())
     until(lambda: do(team, 'bob', 'read', 'board:roles')['items'], "the board's roles")
     with chromium(None) as step:
         step('open', f'{Page(team, "bob", "--write").url}#task={task}')

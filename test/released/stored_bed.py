@@ -19,7 +19,7 @@ from unittest.mock import patch
 
 import tap
 from clocks import clock_variables
-from door_bed import stop_gateways
+from door_bed import plain_names, stop_gateways
 from program import PROGRAM
 from tap import PATIENCE
 
@@ -48,6 +48,15 @@ def missing(old, new, path=''):
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return [m for i, pair in enumerate(zip(old, new)) for m in missing(*pair, f'{path}[{i}]')]
     return [] if old == new else [f'{path} was {str(old)[:120]}, is {str(new)[:120]}']
+
+
+def as_today(recorded):
+    """A withheld task was `ready`, and `no_deadline` stood beside a time of a century."""
+    if recorded.pop('no_deadline', False):
+        recorded |= {key: None for key in ('minutes_left', 'hours_left') if key in recorded}
+    if 'withheld' in recorded and recorded.get('state') == 'ready':
+        recorded['state'] = 'withheld'
+    return recorded
 
 
 def same(name, read):
@@ -395,7 +404,7 @@ class Client:
         return tap.until(attempt, f'an answer to {tool}')
 
     def tries(self, tool, **arguments):
-        return self.result(tool, **arguments)['structuredContent']
+        return plain_names(self.result(tool, **arguments)['structuredContent'])
 
     def __call__(self, tool, **arguments):
         answer = self.tries(tool, **arguments)
@@ -462,7 +471,7 @@ def reads(home):
 
 
 def join(invitation, home, **options):
-    return run('agent', 'join', invitation, '--yes', '-o', home, *WAIT, **options)
+    return run('agent', 'join', '--no-offline', '--no-keep-tasks', invitation, '--yes', '-o', home, *WAIT, **options)
 
 
 # --- running the cases --------------------------------------------------------------------------------------
@@ -473,7 +482,7 @@ def in_folder(top, case):
         folder.mkdir(exist_ok=True)
         file = folder / 'recorded.json'
         recorded.clear()
-        recorded.update(json.loads(file.read_text()) if file.exists() else {})
+        recorded.update(json.loads(file.read_text(), object_hook=as_today) if file.exists() else {})
         failures.clear()
         with contextlib.chdir(folder), patch.dict(os.environ, HOME=tempfile.mkdtemp(dir=top)):
             try:

@@ -88,6 +88,9 @@ def as_it_was(f):
     same('a proof is checked against the trust file', lambda: ask('check', 'proof', 'task.proof.json', '--trust', 'team.trust', '--expect', f['trust']))
     with hosting(*f['hosts']) as said, Client('alice') as alice, Client('bob') as bob, Client('bob', '--worker', 'parser') as parser:
         until(lambda: alice('tasks') and bob('tasks'), 'the board')
+        counts, rows = recorded['the list of tasks, by priority']  # the release withheld no task
+        counts |= {'ready': counts['ready'] - 2, 'withheld': 2}
+        rows[16]['state'] = rows[19]['state'] = 'withheld'
         same('the list of tasks, by priority', lambda: [alice('tasks', state='all')['counts'], [{**row, 'last': 'last' in row} for row in alice.pages('tasks', state='all')]])
         same('the versions of notes', lambda: bob.pages('read', surface='memory:notes', history=True))
         same("a worker's `wait` continues where it stopped", lambda: sorted(

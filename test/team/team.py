@@ -108,12 +108,12 @@ class Team:
         founder = self.founder
         founder.coalition('society', 'new', 'team', '--at', founder.address)
         founder.start_host()
-        founder.coalition('agent', 'join', 'team', '--name', founder.name)
+        founder.coalition('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', founder.name)
         for i, owner in enumerate(self.owners[1:], 1):
             if i == 3:
                 until(lambda: all(o.ask('society', 'members', 'team')['trust'] == 'majority' for o in self.owners[:i]), 'majority trust')
             self.add_host(owner, self.owners[:2 if i == 3 else 1])
-            owner.coalition('agent', 'join', founder.invite(owner, 'invite', owner.name, '--days', 0), '--yes')
+            owner.coalition('agent', 'join', '--no-offline', '--no-keep-tasks', founder.invite(owner, 'invite', owner.name, '--days', 0), '--yes')
         self.wait_for_hosts()
         for owner in self.owners:
             owner.start_gateway()
@@ -187,7 +187,7 @@ class Team:
         self.add_host(newcomer, self.random.sample(self.owners, 2))
         self.owners.append(newcomer)
         self.wait_for_hosts()
-        newcomer.coalition('agent', 'join', 'team', '--name', newcomer.name)
+        newcomer.coalition('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', newcomer.name)
         newcomer.start_gateway()
         self.back_up(newcomer)
 
@@ -205,7 +205,7 @@ class Team:
 
     def guest_joins(self):
         guest = Agent(self.outsider, f'guest{next(self.numbers)}')
-        self.outsider.coalition('agent', 'join', self.anyone().invite(self.outsider, 'invite', guest.folder), '--yes')
+        self.outsider.coalition('agent', 'join', '--no-offline', '--no-keep-tasks', self.anyone().invite(self.outsider, 'invite', guest.folder), '--yes')
         self.guests[guest] = self.day + GUEST_DAYS
         self.promises.work(guest)
         return guest

@@ -58,7 +58,7 @@ def attached(team):
 
 def society(team):
     """an admin's agent and three members"""
-    team.does('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
     for name in 'bob', 'eve', 'zoe':
         team.join(name)
     for name in EVERYBODY[1:]:

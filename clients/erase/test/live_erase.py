@@ -64,7 +64,7 @@ def queue_edit(team):
 
 def society(team):
     """three hosts, an admin's agent and four guests"""
-    team.does('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
     team.hosts = {}
     for name in 'carol', 'dave':
         team.hosts[name] = team.host(name)

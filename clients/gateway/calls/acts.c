@@ -14,7 +14,6 @@
 #include "gateway/calls/attempts.h"
 #include "gateway/calls/call.h"
 #include "gateway/calls/moves.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
@@ -192,9 +191,8 @@ static bool acts_repeat(struct door_call *c, json_t *record)
                door_fail(c, "unknown", "the first call is still under way");
     c->record = json_incref(record);
     c->resumed = true;
-    /* A script's retry in a new clone acquires for the worker of its first attempt. */
-    if (c->tool->acquires && web_has(record, "worker") &&
-        door_scope_includes(c, web_str(door_record_worker(record))))
+    /* A retry from another checkout acquires for the worker of its first attempt. */
+    if (c->tool->acquires && web_has(record, DOOR_SHARED_KEY))
         (void)snprintf(c->worker, sizeof c->worker, "%s", web_str(door_record_worker(record)).p);
     door_site_resume(c);
     return true;
@@ -281,9 +279,9 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     json_object_set_new(c->record, "normal", door_once_normal_digest(c));
     if (c->tool->scope != NULL)
         json_object_set_new(c->record, "as", json_string(acts_kind(c)));
-    if (verdict.counts_as != NULL)
-        json_object_set_new(c->record, "as", json_string(verdict.counts_as));
-    if (!c->rules->shares_once_keys || web_has(c->arguments, "caller"))
+    if (c->shares_key)
+        json_object_set_new(c->record, DOOR_SHARED_KEY, json_true());
+    if (!c->shares_key || web_has(c->arguments, "caller"))
         json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
     json_object_set_new(c->record, "worker", json_string(door_worker(c)));
     door_site_record(c);
@@ -538,6 +536,8 @@ void door_act_conclude(struct door *d, json_t *act, json_t *outcome)
         door_deeds_remove(&d->home.deeds, &deed);
     record = json_deep_copy(act);
     json_object_set(record, "outcome", outcome);
+    if (web_get_number(earlier, "at") == deed.at_ms && web_has(earlier, DOOR_SHARED_KEY))
+        json_object_set_new(record, DOOR_SHARED_KEY, json_true());
     acts_keep(d, record);
     acts_count(d, record);
     door_journal_append_or_defer(&d->home.acts_file, record);

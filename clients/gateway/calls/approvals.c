@@ -234,10 +234,14 @@ static const char *approvals_find_same(struct door_call *c)
     json_object_foreach(records, id, record)
     {
         const json_t *arguments = json_object_get(record, "arguments");
+        const bool shared = web_has(record, DOOR_SHARED_KEY) && !c->worker_named;
+        json_t *caller = json_object_get(shared ? arguments : c->arguments, "caller");
 
         if (arguments == NULL || !web_is(record, "tool", c->tool->name) ||
-            !web_is(record, "worker", door_worker(c)))
+            (!shared && !web_is(record, "worker", door_worker(c))))
             continue;
+        if (json_object_set(wanted, "caller", caller) != 0)
+            json_object_del(wanted, "caller");
         json_object_set(wanted, "once", json_object_get(arguments, "once"));
         if (json_equal(wanted, arguments))
             break;

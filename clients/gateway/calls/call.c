@@ -509,7 +509,6 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
     struct door_call *c = mk_alloc(sizeof *c);
 
     *c = (struct door_call){.door = d,
-                            .rules = door_rules_default.calls,
                             .tool = tool,
                             .timeout_ms = d->timeout_ms,
                             .limit_ms = d->timeout_ms,
@@ -556,7 +555,6 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
-    c->rules = r->from_shell ? d->rules->shell_calls : d->rules->calls;
     r->call = c;
     if (r->timeout_ms != NULL)
         c->limit_ms = c->timeout_ms = *r->timeout_ms;

@@ -58,7 +58,6 @@ struct door_call {
     bool offline;          /* it is the scratch call of door_read_copies() */
     bool hosts_away;       /* so it need not wait for what it can do without */
     bool answered_locally; /* its result says nothing about the hosts, and is not kept as a copy */
-    const struct door_call_rules *rules;
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
     uint32_t timeout_ms;
@@ -72,6 +71,7 @@ struct door_call {
     uint64_t microusd;       /* the most that it can cost; its step sets that */
     json_t *record;          /* in the journal, once it has begun */
     bool word_given;         /* its `once` is not the caller's */
+    bool shares_key;         /* it runs a stored call that has DOOR_SHARED_KEY */
     bool admitted;           /* the mandate allowed it when it came */
     bool resumed;            /* an earlier call began it, and may have been committed */
     bool unapplied;          /* this step has shown that no earlier call had an effect */
@@ -98,6 +98,18 @@ struct door_call {
 static inline const char *door_worker(const struct door_call *c)
 {
     return c->worker;
+}
+
+static inline bool door_is_own_worker(const struct door_call *c, struct mk_str label)
+{
+    return mk_str_is(label, c->worker);
+}
+
+/** May the call finish that worker's task, or release its reservation by name? Work without a label
+ * is everybody's, and a caller without one is the agent as a whole. */
+static inline bool door_may_end_work_of(const struct door_call *c, struct mk_str label)
+{
+    return label.n == 0 || c->worker[0] == '\0' || door_is_own_worker(c, label);
 }
 
 /** A kind of state that a tool, or a helper of tools, keeps between the steps of a call. */

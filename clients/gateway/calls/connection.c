@@ -41,8 +41,6 @@ static void connection_leave_worker(const struct door_connection *k)
 {
     if (k->id != 0)
         door_worker_note(k->door, k->worker, -1);
-    if (k->id != 0 && !k->named)
-        door_worker_cursors_moved(k->door, k->worker);
 }
 
 void door_connection_close(struct door_connection *k)
@@ -85,8 +83,7 @@ void door_connection_share_news(struct door_connection *k, const char *worker)
 {
     const struct door *d = k->door;
 
-    if (k->has_called && d->worker_rules->separates_worktrees && worker[0] != '\0' &&
-        !door_cursors_exist(d->loop, d->home.path, worker))
+    if (k->has_called && worker[0] != '\0' && !door_cursors_exist(d->loop, d->home.path, worker))
         door_cursors_catch_up(d->loop, d->home.path, worker, k->worker);
 }
 
@@ -179,10 +176,9 @@ static void connection_move(struct door_connection *k, const struct door_checkou
         strcmp(worker, k->worker) == 0)
         return;
     door_connection_share_news(k, worker);
-    if (d->worker_rules->separates_worktrees)
-        door_moves_follow(d, k->id, worker,
-                          from->common[0] == '\0' ||
-                              strcmp(from->common, connection_checkout(d, place, a).common) == 0);
+    door_moves_follow(d, k->id, worker,
+                      from->common[0] == '\0' ||
+                          strcmp(from->common, connection_checkout(d, place, a).common) == 0);
     connection_leave_worker(k);
     memcpy(k->worker, worker, sizeof worker);
     door_worker_note(d, worker, 1);

@@ -68,7 +68,6 @@ uint64_t door_read_copies(struct door_call *c, void (*step)(struct door_call *sc
     memcpy(scratch->worker, c->worker, sizeof c->worker);
     scratch->worker_named = c->worker_named;
     scratch->raw = c->raw;
-    scratch->rules = c->rules;
     d->copy_reading = &reading;
     step(scratch, arg);
     d->copy_reading = NULL;

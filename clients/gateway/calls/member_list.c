@@ -5,7 +5,7 @@
 #include "membership/membership.h"
 #include "workspace/workspace.h"
 
-#define FIRST_COPY_NS (2 * MK_S) /* hosts of release 0.3.0 never send one */
+#define FIRST_COPY_NS (2 * MK_S) /* a society may not have imported its list yet */
 
 struct door_member_list {
     struct door_surface *surface, *details;

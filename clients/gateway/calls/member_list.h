@@ -10,8 +10,7 @@ struct door_call;
 
 /** Waits a moment for the first copy, and never fails. */
 bool door_need_member_list(struct door_call *c);
-/** The agents; lent for the step. It is empty without a society, or while a host runs release
- * 0.3.0. */
+/** The agents; lent for the step. It is empty without a society. */
 const struct membership_list *door_member_list(struct door *d);
 /** The same with the hosts, as membership_list_owner() and membership_list_revision() need it. */
 const struct membership_list *door_member_list_all(struct door *d);

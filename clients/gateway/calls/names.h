@@ -1,5 +1,5 @@
 /* names.h - what peers are called. Names come from the society's member list, or from its map
- * `names` while a host runs release 0.3.0. */
+ * `names` until the society has imported that list. */
 #ifndef DOOR_NAMES_H
 #define DOOR_NAMES_H
 

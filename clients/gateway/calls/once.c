@@ -5,7 +5,6 @@
  * which words it used in an earlier conversation, so a repeat says that it is one. */
 #include "gateway/calls/acts.h"
 #include "gateway/calls/connection.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/data/errors.h"
 
@@ -77,7 +76,7 @@ json_t *door_once_normal_digest(struct door_call *c)
     return digest;
 }
 
-/* Earlier releases counted these two lists also when they were empty, and kept no normal form. */
+/* A stored digest may count these two lists although they are empty. */
 bool door_once_is_same(const json_t *record, struct door_call *c)
 {
     json_t *normal;
@@ -108,8 +107,7 @@ static json_t *once_record(const struct door_call *c)
     return json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
 }
 
-/* A record that names no caller was made by the rules of 0.2.0, where all callers share their keys.
- */
+/* A stored record that names no caller matches every caller, or a retry would act twice. */
 static bool once_is_everybodys(const struct door_call *c)
 {
     const json_t *record = once_record(c);
@@ -135,29 +133,14 @@ static void once_narrow_to_worker(struct door_call *c, const char *worker)
         once_narrow(c, mk_tagged("door-worker", &label, 1));
 }
 
-static bool once_are_equal(json_t *x, json_t *y)
-{
-    json_t *of_x = door_once_digest(x, NULL), *of_y = door_once_digest(y, NULL);
-    const bool equal = json_equal(of_x, of_y);
-
-    json_decref(of_x);
-    json_decref(of_y);
-    return equal;
-}
-
-/* Has this call been made in its present scope? One that is under way may have no record yet. */
+/* Has this call been made in its present scope? */
 static bool once_was_made(struct door_call *c)
 {
     const json_t *record = once_record(c);
 
-    if (record != NULL && web_get_number(record, "at") + DOOR_DAY_MS > mk_wall_ms(c->door->loop))
-        return door_once_is_same(record, c);
-    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
-        if (other != c && other->tool == c->tool && other->result == NULL &&
-            once_are_equal(other->arguments, c->arguments))
-            return true;
-    }
-    return false;
+    return record != NULL &&
+           web_get_number(record, "at") + DOOR_DAY_MS > mk_wall_ms(c->door->loop) &&
+           door_once_is_same(record, c);
 }
 
 /* The client may have followed its roots since the first call. */
@@ -171,6 +154,11 @@ static bool once_has_moved(struct door_call *c)
            (!web_has(record, "pinned") || web_has(record, "moved_to"));
 }
 
+static bool once_is_shared(const struct door_call *c)
+{
+    return !c->worker_named && !c->word_given && web_has(once_record(c), DOOR_SHARED_KEY);
+}
+
 /* Moves the call into that worker's scope if it repeats a call made there. */
 static bool once_join(struct door_call *c, json_t *unscoped, const char *worker)
 {
@@ -179,15 +167,13 @@ static bool once_join(struct door_call *c, json_t *unscoped, const char *worker)
 
     c->arguments = json_copy(unscoped);
     once_narrow_to_worker(c, worker);
-    repeats = once_was_made(c) &&
-              (once_has_moved(c) || (!c->word_given && door_scope_may_repeat(c, worker)));
+    repeats = once_was_made(c) && (once_has_moved(c) || once_is_shared(c));
     json_decref(repeats ? own : c->arguments);
     if (!repeats)
         c->arguments = own;
     return repeats;
 }
 
-/* A job may be retried in a new checkout. */
 static void once_find_first_attempt(struct door_call *c, json_t *unscoped)
 {
     const char *worker;
@@ -206,13 +192,11 @@ static void once_find_first_attempt(struct door_call *c, json_t *unscoped)
 static void once_scope_by_worker(struct door_call *c)
 {
     const json_t *record = once_record(c);
-    const struct door_connection *k = door_site_connection(c);
     json_t *unscoped = json_copy(c->arguments);
 
     if (record == NULL || (web_has(record, "worker") && !web_is(record, "worker", door_worker(c))))
         once_narrow_to_worker(c, door_worker(c));
-    if (((door_scope_rules(c)->shares_work && !c->word_given) || (k != NULL && k->roots != NULL)) &&
-        once_record(c) == NULL)
+    if (once_record(c) == NULL)
         once_find_first_attempt(c, unscoped);
     json_decref(unscoped);
 }
@@ -226,9 +210,6 @@ static void once_scope_by_caller(struct door_call *c)
     if (r->caller != NULL)
         once_narrow(c, mk_id_of_text(mk_str_of(r->caller)));
     once_scope_by_worker(c);
-    if (c->rules->shares_once_keys &&
-        once_record(c) == NULL) /* a record made by later rules still counts */
-        json_object_del(c->arguments, "caller");
 }
 
 /* Gives the call that spelling of its key, if there is a record under it. */

@@ -18,7 +18,7 @@ struct door_answer {
 };
 
 /** An argument that only the gateway sets: ids of tasks to cite as far as that is possible. It is
- * no part of the digest of `once`, since earlier releases dropped it. */
+ * no part of the digest of `once`, since stored digests lack it. */
 #define DOOR_REFERENCES "references"
 
 /** Memory of the caller, in place until done() or door_cancel(). */
@@ -39,7 +39,7 @@ struct door_request {
     uint64_t downloaded;      /* for waiting(): bytes so far of the copies that are being fetched */
     const char *caller;       /* whose `once` it is; NULL: the HOME's owner's */
     const char *word;         /* the `once` of an act that has none; NULL or "": a new one */
-    /* Spellings of its `once` under which an earlier release may have recorded it; or NULL. */
+    /* Spellings of its `once` under which a stored record may have it; or NULL. */
     const char *spellings[2];
     json_t *references;             /* borrowed, or NULL: it becomes the argument DOOR_REFERENCES */
     const uint32_t *timeout_ms;     /* NULL: the door's */

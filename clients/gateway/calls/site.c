@@ -3,7 +3,6 @@
 
 #include "gateway/calls/acts.h"
 #include "gateway/calls/connection.h"
-#include "gateway/calls/scope.h"
 #include "gateway/data/git_urls.h"
 #include "gateway/directory/git.h"
 #include "gateway/directory/home.h"
@@ -85,8 +84,7 @@ struct mk_str door_site_tag(const struct door_call *c)
 static void site_set_worker(struct door_call *c, const char *label, bool named)
 {
     c->worker_named = named;
-    if (door_scope_rules(c)->separates_worktrees)
-        memcpy(c->worker, label, sizeof c->worker);
+    memcpy(c->worker, label, sizeof c->worker);
 }
 
 /* The call is then like one of a named worker, unless it names the client's own worktree. */
@@ -104,8 +102,7 @@ static bool site_pin(struct door_call *c, struct door_connection *k, struct mk_s
                          "worktree: that is no folder in a git worktree; pass the output of `git "
                          "rev-parse --show-toplevel`");
     mk_buf_put_str(&s->folder, folder);
-    if (!d->worker_rules->separates_worktrees ||
-        door_worker_resolve(d, label, NULL, folder, NULL) != 0 || strcmp(label, k->worker) == 0)
+    if (door_worker_resolve(d, label, NULL, folder, NULL) != 0 || strcmp(label, k->worker) == 0)
         return true;
     s->pinned = true;
     if (k->worktrees == NULL)
@@ -141,8 +138,6 @@ static uint64_t site_find_worker(struct door_call *c, struct site_state *s)
     json_object_del(c->arguments, DOOR_WORKTREE);
     if (k != NULL)
         k->has_called = true;
-    if (c->tool->acquires && (!r->from_shell || c->worker_named))
-        door_worker_note_client(c->door, c->worker);
     if (c->tool->target != NULL)
         door_once_scope(c);
     return 0;

@@ -6,11 +6,10 @@
 
 json_t *door_call_store(const struct door_call *c)
 {
-    return json_pack("{s:s,s:o,s:s,s:o*,s:b,s:b,s:o*}", "tool", c->tool->name, "arguments",
+    return json_pack("{s:s,s:o,s:s,s:o*,s:b,s:o*}", "tool", c->tool->name, "arguments",
                      json_deep_copy(c->arguments), "worker", door_worker(c), "worker_named",
-                     c->worker_named ? json_true() : NULL, "as_0_2", c->rules->stored_flag,
-                     "from_shell", c->request->from_shell, "by_person",
-                     c->request->by_person ? json_true() : NULL);
+                     c->worker_named ? json_true() : NULL, "from_shell", c->request->from_shell,
+                     "by_person", c->request->by_person ? json_true() : NULL);
 }
 
 struct door_call *door_call_start_stored(struct door *d, struct door_request *r,
@@ -28,7 +27,7 @@ struct door_call *door_call_start_stored(struct door *d, struct door_request *r,
     c->worker_named = web_has(stored, "worker_named");
     c->request = r;
     c->arguments = json_deep_copy(json_object_get(stored, "arguments"));
-    c->rules = door_call_rules_stored(json_is_true(json_object_get(stored, "as_0_2")));
+    c->shares_key = web_has(stored, DOOR_SHARED_KEY);
     return c;
 }
 

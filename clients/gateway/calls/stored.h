@@ -5,7 +5,7 @@
 
 #include "gateway/calls/call.h"
 
-/** {tool, arguments, worker, worker_named?, as_0_2, from_shell}; given. */
+/** {tool, arguments, worker, worker_named?, from_shell}; given. */
 [[nodiscard]] json_t *door_call_store(const struct door_call *c);
 /** Starts such a call as confirmed, with a copy of its arguments. They were checked and scoped when
  * it was stored, so the tool's `prepare` does not run again. This sets all of *r but `done`. */

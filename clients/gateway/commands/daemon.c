@@ -199,17 +199,6 @@ static void daemon_add_books(json_t *status, struct coa_tool *t, const char *hom
     json_decref(books);
 }
 
-/* The present rules have names that look like an old release's. Programs still get them. */
-static void daemon_hide_default_rules(json_t *status, const struct coa_tool *t)
-{
-    if (t->json || !isatty(STDOUT_FILENO) ||
-        !web_is(status, "compatibility", door_rules_default.name) ||
-        !web_is(status, "worker_rules", door_workers_mixed.name))
-        return;
-    json_object_del(status, "compatibility");
-    json_object_del(status, "worker_rules");
-}
-
 int door_daemon_status(struct coa_tool *t)
 {
     const char *home = coa_tool_word(t, "HOME", 0);
@@ -221,7 +210,6 @@ int door_daemon_status(struct coa_tool *t)
     if (rv == 0)
         rv = daemon_ask(&link, t->loop, home, "status", &fault);
     status = json_object_get(link.reply, "status");
-    daemon_hide_default_rules(status, t);
     daemon_add_notice(status != NULL ? status : none, t->loop, home);
     daemon_add_key_changes(status != NULL ? status : none, t, home);
     daemon_add_books(status != NULL ? status : none, t, home);

@@ -188,10 +188,8 @@ void door_warn_of_relative_names(struct coa_tool *t, const json_t *names)
 
 void door_warn_of_giving_back(struct coa_tool *t, const json_t *arguments, const json_t *answer)
 {
-    /* Under the rules of 0.2.0 an empty result finishes the task, so the state counts too. */
     if (t->json || web_get_str(arguments, "outcome").n > 0 ||
-        web_get_str(arguments, "result").n > 0 || web_has(arguments, "attachments") ||
-        web_is(answer, "state", "done") || web_is(answer, "state", "review"))
+        web_get_str(arguments, "result").n > 0 || web_has(arguments, "attachments"))
         return;
     coa_tool_note(t,
                   "the task %s given back unfinished, because there is no --result; to finish it, "

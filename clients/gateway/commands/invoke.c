@@ -460,10 +460,6 @@ static int invoke_call(const struct invocation *v)
         door_interruption_prepare(&interruption, t, call);
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
-    /* A gateway of 0.6.0 may still run. It erases other members' copies, but never for a program.
-     */
-    if (strcmp(v->name, "detach") == 0)
-        json_object_set_new(call, "raw", json_true());
     json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
     status = invoke_ask(v, &l.link, hello, call, &interruption);
     answer = json_object_get(l.link.reply, "answer");
@@ -523,8 +519,8 @@ int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const
     if (path != NULL)
         json_object_set_new(v.arguments, "public", json_true());
     if (strcmp(tool, "detach") == 0)
-        json_object_update_new(v.arguments, json_pack("{s:b,s:b}", "explain", true, "missing_ok",
-                                                      coa_tool_has(t, "--missing-ok")));
+        json_object_set_new(v.arguments, "missing_ok",
+                            json_boolean(coa_tool_has(t, "--missing-ok")));
     status = v.arguments != NULL ? invoke_call(&v) : coa_tool_misuse(t, "it is not UTF-8");
     json_decref(v.arguments);
     return status;

@@ -6,21 +6,12 @@
 #include "gateway/daemon/share.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #define INDENT 2
 
 static bool outline_is_nested(const json_t *v)
 {
     return json_object_size(v) > 0 || json_array_size(v) > 0;
-}
-
-/* Scripts may read these numbers, but a person is spared them. */
-static bool outline_means_never(const json_t *object, const char *key)
-{
-    return web_has(object, "no_deadline") &&
-           (strcmp(key, "minutes_left") == 0 || strcmp(key, "hours_left") == 0) &&
-           isatty(STDOUT_FILENO);
 }
 
 static void outline_put(struct mk_buf *out, json_t *v, int depth, bool begun);
@@ -57,8 +48,6 @@ static void outline_put(struct mk_buf *out, json_t *v, int depth, bool begun)
 
     json_object_foreach(v, key, member)
     {
-        if (outline_means_never(v, key))
-            continue;
         mk_buf_printf(out, "%*s%.*s:", begun ? 0 : depth, "", (int)strcspn(key, "\n"), key);
         outline_put_value(out, member, depth + INDENT);
         begun = false;

@@ -517,7 +517,7 @@ static const struct coa_command commands[] = {
      NULL, service_check_commit, check_commit_help, true},
     {"agent status", "HOME", "Show whether the gateway runs, its clients and pending work.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
-     "trouble_causes, compatibility, worker_rules, warning, key_changes",
+     "trouble_causes, warning, key_changes",
      door_daemon_status, NULL, true},
     {"agent watch",
      "HOME [--exec COMMAND | --hook CLIENT] [--server NAME] [--ready] [--timeout S] [--rate N] "

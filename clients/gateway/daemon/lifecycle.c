@@ -11,7 +11,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/repositories.h"
-#include "gateway/directory/served.h"
+#include "gateway/past/convert.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/offline.h"
 #include "gateway/tools/queue/queue.h"
@@ -95,6 +95,8 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     if (rv == 0)
         rv = o->home != NULL ? door_home_start(d, &net, reterr)
                              : mk_network_open(d->loop, &d->net, &net, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_past_convert(d, reterr);
     if (rv == 0 && o->home != NULL)
         rv = door_acts_open(d, reterr);
     if (rv == 0 && o->home != NULL)
@@ -188,8 +190,6 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
 
     mk_list_init(&d->calls);
     d->tools = door_tools;
-    d->rules = &door_rules_default;
-    d->worker_rules = &door_workers_mixed;
     d->program_tools = door_life_tools;
     d->answer_offline = door_offline_answer;
     d->before_step = door_queue_before_step;
@@ -222,10 +222,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         rv = credentials_key_read(d->loop, &d->key, o->key, reterr);
     else if (rv == 0)
         credentials_key_draw(d->loop, &d->key);
-    if (rv == 0 && !o->offline && o->home != NULL) {
-        door_served_open(d);
+    if (rv == 0 && !o->offline && o->home != NULL)
         door_workers_open(d);
-    }
     if (rv == 0 && !o->offline)
         rv = door_connect(d, o, reterr);
     if (rv == 0 && !o->offline && o->home != NULL)
@@ -247,14 +245,18 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     return 0;
 }
 
-void door_warn(const struct door *d, struct coa_tool *t)
+void door_warn(struct door *d, struct coa_tool *t)
 {
     const struct coa_warnings all[] = {d->catalog.file.warnings, d->attest.warnings};
+    json_t *mandate = door_mandate(d, NULL);
 
     for (size_t i = 0; i < MK_COUNT(all); i++) {
         for (size_t k = 0; k < all[i].n; k++)
             coa_tool_note(t, "warning: %s", all[i].v[k].p);
     }
+    if (web_has(mandate, "compatibility"))
+        coa_tool_note(t, "`compatibility` in mandate.toml has no effect; remove that line");
+    json_decref(mandate);
 }
 
 void door_close(struct door *d)
@@ -298,7 +300,6 @@ void door_close(struct door *d)
     door_deeds_done(&d->home.deeds);
     json_decref(d->home.purse);
     json_decref(d->home.history);
-    json_decref(d->home.served);
     json_decref(d->schema);
     json_decref(d->counts);
     door_catalog_done(&d->catalog);

@@ -27,7 +27,7 @@ struct door_options {
  * another process has that HOME, and can be joined (share.h). */
 int door_open(struct door **ret, const struct door_options *o, struct mk_fault *reterr);
 /** Prints the warnings about its file and about its `--attest` file. */
-void door_warn(const struct door *d, struct coa_tool *t);
+void door_warn(struct door *d, struct coa_tool *t);
 /** Requests in flight get no answer. NULL is fine. */
 void door_close(struct door *d);
 /** The same, but while duties are due, that `coalition` (may be NULL) goes on in the background. */

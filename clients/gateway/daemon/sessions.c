@@ -75,13 +75,12 @@ static void sessions_status(struct door_session *s, json_t *unused)
     }
     door_channel_send(
         &s->channel, "status",
-        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:o,s:s,s:s}", "running", true, "pid",
+        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:o}", "running", true, "pid",
                   (int)getpid(), "kept_by", owners[s->share->owner], "release", MK_RELEASE, "up_s",
                   (json_int_t)((mk_now(d->loop) - d->opened_ns) / MK_S), "file",
                   json_string(d->file), "fingerprint", MK_HEX(&d->catalog.fingerprint), "clients",
                   door_share_clients(s->share), "duties", door_share_duties(s->share), "troubles",
-                  troubles, "trouble_causes", causes, "compatibility", d->rules->name,
-                  "worker_rules", d->worker_rules->name));
+                  troubles, "trouble_causes", causes));
 }
 
 static void sessions_end_door(struct door_session *s, bool may, const char *farewell,
@@ -114,8 +113,7 @@ static void sessions_yield(struct door_session *s, json_t *unused)
                       "`agent run` takes over");
 }
 
-/* Only an MCP server is there for as long as its worker. Listeners, pages and hooks are not. One of
- * an earlier release has no id of its own. */
+/* Only an MCP server is there for as long as its worker. Listeners, pages and hooks are not.  */
 static int sessions_connect(struct door_session *s, const json_t *hello, struct mk_fault *reterr)
 {
     const json_t *folder =

@@ -8,7 +8,6 @@
 #include "gateway/calls/tickets.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
-#include "gateway/directory/served.h"
 #include "gateway/tools/offline.h"
 #include "gateway/tools/erase_posts.h"
 #include "gateway/tools/table.h"
@@ -69,7 +68,6 @@ static void upkeep_list_tools(struct door *d)
 {
     struct door_upkeep *u = &d->upkeep;
     struct mk_id mandate = upkeep_hash(d, d->home.mandate_path);
-    const struct door_rules *before = d->rules;
     unsigned surfaces = 0;
     struct mk_fault fault;
     json_t *tools, *read;
@@ -80,11 +78,9 @@ static void upkeep_list_tools(struct door *d)
         return;
     read = door_mandate(d, &fault);
     door_log_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
-    if (read != NULL)
-        door_served_apply(d, read);
     tools = json_pack("[o,o]", door_offered(d), door_mandate_calls(read));
     json_decref(read);
-    if (!json_equal(tools, u->tools) || d->rules != before) {
+    if (!json_equal(tools, u->tools)) {
         u->tools_version++;
         door_sessions_tell(d, MCP_TOOLS_CHANGED);
     }
@@ -110,7 +106,6 @@ void door_upkeep_look(struct door *d)
     for (size_t i = 0; i < json_array_size(others); i++)
         upkeep_add(d, json_string_value(json_array_get(others, i)), &arena);
     upkeep_list_tools(d);
-    door_served_save(d);
     upkeep_forget_gone(d);
     json_decref(others);
     mk_arena_done(&arena);

@@ -45,7 +45,7 @@ struct door_selection {
     struct mk_bytes prefix; /* of the keys' content, unless the map is ordered */
     struct mk_range range;  /* if it is */
     struct mk_sort_key after;
-    uint64_t version; /* of the page before; UINT64_MAX: the cursor names none, as up to 0.6.0 */
+    uint64_t version; /* of the page before; UINT64_MAX: the cursor names none */
 };
 /** An error: a parameter does not fit that collection. */
 int door_route_select(struct door_selection *ret, const struct door_route *r,

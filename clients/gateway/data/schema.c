@@ -97,18 +97,13 @@ static json_t *schema_listed_output(const json_t *output)
     return listed;
 }
 
-json_t *door_schema_of_0_2(const json_t *schema, const char *name)
-{
-    return json_object_get(json_object_get(schema, "first_tools"), name);
-}
-
 /* An output schema costs half a tool, so only those are listed that clients may rely on.
  * Annotations with their default values are left out. */
 json_t *door_schema_listed(const json_t *schema, const char *name)
 {
     json_t *tool = json_object_get(json_object_get(schema, "tools"), name), *rule;
     json_t *input = json_object_get(tool, "inputSchema"), *rules = json_object();
-    json_t *output = json_object_get(door_schema_of_0_2(schema, name), "outputSchema");
+    json_t *output = json_object_get(tool, "outputSchema");
     json_t *required = json_object_get(input, "required");
     bool reads =
         json_is_true(json_object_get(json_object_get(tool, "annotations"), "readOnlyHint"));
@@ -134,7 +129,6 @@ json_t *door_schema_load(void)
     json_t *file = json_loads(door_files[0][1], 0, NULL);
 
     schema_expand(file, "tools", "shared_arguments");
-    json_object_set_new(file, "first_tools", json_copy(json_object_get(file, "tools")));
     schema_expand(file, "later_tools", "later_shared_arguments");
     return file;
 }
@@ -172,13 +166,22 @@ static void schema_unrequire_once(json_t *tool)
         json_object_del(input, "required");
 }
 
-/* `tools` are those of the first release, which its vectors pin. */
+/* The specification's vectors pin `tools`, so `later_tools` has the additions and changes. */
 json_t *door_schema_open(void)
 {
     json_t *schema = door_schema_load(), *tools = json_object_get(schema, "tools"), *tool;
     const char *name;
 
-    json_object_update(tools, json_object_get(schema, "later_tools"));
+    json_object_foreach(json_object_get(schema, "later_tools"), name, tool)
+    {
+        const json_t *first = json_object_get(tools, name);
+
+        json_object_set_new(tool, "title",
+                            json_string(first != NULL ? web_get_text(first, "title") : name));
+        if (first == NULL)
+            json_object_del(tool, "outputSchema");
+        json_object_set(tools, name, tool);
+    }
     json_object_update_recursive(schema, json_object_get(schema, "later_texts"));
     json_object_foreach(tools, name, tool)
     {

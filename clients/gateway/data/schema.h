@@ -12,8 +12,6 @@ json_t *door_schema_load(void);
 /** A tool as tools/list has it: only what a model needs, since it pays for the list in each turn.
  */
 json_t *door_schema_listed(const json_t *schema, const char *name);
-/** A tool exactly as 0.2.0 listed it; lent. NULL: it was added later. */
-json_t *door_schema_of_0_2(const json_t *schema, const char *name);
 /** Does this inputSchema require that argument? */
 bool door_schema_requires(const json_t *input, const char *name);
 /** A copy of a call's arguments with defaults filled in (arguments.c). null is left out. Unless

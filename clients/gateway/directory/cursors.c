@@ -12,7 +12,6 @@
 #define FOLDER "cursors"
 #define RECENT MK_STR(FOLDER "/recent.json")
 #define OLDER MK_STR(FOLDER "/older.json")
-#define FURTHEST MK_STR(FOLDER "/furthest.json")
 #define DAY_MS 86400000u
 #define SUFFIX ".checkpoints"
 
@@ -116,27 +115,33 @@ int door_cursors_save(struct mk_env *loop, const char *home, const char *worker,
 }
 
 /* Saves `cursors` (taken) at `path` if the file at `from` is ahead of them. */
-static void cursors_merge(struct mk_env *loop, const char *path, json_t *cursors, const char *from,
-                          struct mk_arena *a)
+static int cursors_merge(struct mk_env *loop, const char *path, json_t *cursors, const char *from,
+                         struct mk_fault *reterr)
 {
     json_t *before = json_copy(cursors), *other = door_state_load(loop, from);
+    struct mk_arena a = {0};
+    int rv;
 
-    cursors_advance_to(cursors, other, a);
-    /* A position that is not stored only makes news repeat. */
-    if (!json_equal(cursors, before))
-        (void)door_state_save(loop, path, cursors, NULL);
+    cursors_advance_to(cursors, other, &a);
+    rv = json_equal(cursors, before) ? 0 : door_state_save(loop, path, cursors, reterr);
+    mk_arena_done(&a);
     json_decref(before);
     json_decref(other);
     json_decref(cursors);
+    return rv;
 }
 
-void door_cursors_publish(struct mk_env *loop, const char *home, const char *worker)
+int door_cursors_start_after(struct mk_env *loop, const char *home, const char *file,
+                             struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
-    const char *path = mk_files_join(&a, home, FURTHEST);
+    const char *recent = mk_files_join(&a, home, RECENT), *older = mk_files_join(&a, home, OLDER);
+    int rv = cursors_merge(loop, recent, door_state_load(loop, recent), file, reterr);
 
-    cursors_merge(loop, path, door_state_load(loop, path), cursors_path(&a, home, worker), &a);
+    if (rv == 0)
+        rv = cursors_merge(loop, older, door_state_load(loop, older), file, reterr);
     mk_arena_done(&a);
+    return rv;
 }
 
 void door_cursors_catch_up(struct mk_env *loop, const char *home, const char *worker,
@@ -144,9 +149,9 @@ void door_cursors_catch_up(struct mk_env *loop, const char *home, const char *wo
 {
     struct mk_arena a = {0};
 
-    cursors_merge(loop, cursors_path(&a, home, worker), door_cursors_load(loop, home, worker),
-                  other != NULL ? cursors_path(&a, home, other) : mk_files_join(&a, home, FURTHEST),
-                  &a);
+    /* A position that is not stored only makes news repeat. */
+    (void)cursors_merge(loop, cursors_path(&a, home, worker), door_cursors_load(loop, home, worker),
+                        cursors_path(&a, home, other), NULL);
     mk_arena_done(&a);
 }
 

@@ -2,8 +2,7 @@
  *
  * The worker without a label has wait.json, and each other one a file in cursors/. A new worker
  * starts at wait.json, or where the others were at least a day ago if that is further. So it misses
- * nothing recent, and is spared a year's mail. Two snapshots in cursors/ serve that. A third
- * file there has the furthest positions of the checkouts, for new clones (workers.h).
+ * nothing recent, and is spared a year's mail. Two snapshots in cursors/ serve that.
  *
  *     KEY              the index of the last delivered item
  *     KEY.checkpoints  [{index, commit}], newest first, at doubling distances behind that item
@@ -24,9 +23,10 @@ bool door_cursors_exist(struct mk_env *loop, const char *home, const char *worke
 /** Fails as mk_files_write(). */
 [[nodiscard]] int door_cursors_save(struct mk_env *loop, const char *home, const char *worker,
                                     json_t *cursors, struct mk_fault *reterr);
-/** Moves the furthest positions forward to the worker's. */
-void door_cursors_publish(struct mk_env *loop, const char *home, const char *worker);
-/** Moves a worker's positions forward to another worker's, or to the furthest if that is NULL. */
+/** New workers skip what the positions in that file have passed. Fails as mk_files_write(). */
+[[nodiscard]] int door_cursors_start_after(struct mk_env *loop, const char *home, const char *file,
+                                           struct mk_fault *reterr);
+/** Moves a worker's positions forward to another worker's. */
 void door_cursors_catch_up(struct mk_env *loop, const char *home, const char *worker,
                            const char *other);
 /** Makes all cursors fall back to their checkpoints, and forgets what was announced. Fails as

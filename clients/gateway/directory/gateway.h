@@ -16,6 +16,9 @@
 
 #include <mosaik/world.h>
 
+/** Marks a record or stored call whose idempotency key counts in all checkouts (past/convert.h). */
+#define DOOR_SHARED_KEY "shared"
+
 struct door_call;
 
 /** A deployment that runs in this process. */
@@ -46,8 +49,6 @@ struct door_home {
     struct door_deeds deeds; /* the acts that count against the mandate */
     json_t *purse;
     uint64_t spoke_ms; /* the date of its last act on a stream of its own; or 0 */
-    json_t *served;    /* served.json (served.h) */
-    bool served_unsaved;
 };
 
 /** What was last read from the files that may change while the gateway runs. */
@@ -106,8 +107,6 @@ struct door {
     struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */
     uint64_t copies_wanted_ns;              /* until when the owner's page needs whole copies */
     unsigned answers_kept;
-    const struct door_rules *rules; /* both by the last valid mandate */
-    const struct door_worker_rules *worker_rules;
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;

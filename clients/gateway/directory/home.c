@@ -22,9 +22,6 @@ static const char first_mandate[] =
     "# What this agent may do. A tool that is not named here does not exist for it.\n"
     "# Changes take effect at once.\n\n"
     "# until = 2030-01-31T00:00:00Z\n\n"
-    "# Follow \"0.2\", \"0.3\" or \"0.4\" where those releases differ. The default is 0.2 outside\n"
-    "# a society if [may] names only tools of 0.2.0 (docs/reference/compatibility.md).\n"
-    "# compatibility = \"0.4\"\n\n"
     "# Where `attach` may read files: full paths, or from this folder.\n"
     "folders = [\"" DOOR_OUTBOX "\"]\n\n" DOOR_MANDATE_ANSWERS "\n"
     "[may] # so many a minute (m), hour (h) or day (d); `confirm` asks a person each time\n"
@@ -32,6 +29,7 @@ static const char first_mandate[] =
     "forecast    = \"60/h\"\n"
     "label       = \"60/h\"\n"
     "post_task   = \"30/h\"\n"
+    "update_task = \"30/h\"\n"
     "take_task   = \"30/h\"\n"
     "finish_task = \"30/h\"\n"
     "review_task = \"30/h\"\n"
@@ -153,6 +151,8 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     coa_disk_save_key(&w, &operator_, "operator.key");
     mk_buf_put_str(&w.text, plan->mandate != NULL ? plan->mandate : first_mandate);
     coa_disk_save(&w, 0, "mandate.toml");
+    mk_buf_put_str(&w.text, DOOR_FORMAT);
+    coa_disk_save(&w, 0, DOOR_FORMAT_FILE);
     w.text = constitution;
     coa_disk_save(&w, 0, "agent.toml"); /* it comes last, since it marks a whole HOME */
     *ret_peer = peer.peer;

@@ -5,6 +5,8 @@
 #include "gateway/directory/gateway.h"
 
 #define DOOR_HOME_FILE "coalition.toml"
+#define DOOR_FORMAT_FILE "format" /* a directory without it is converted (past/convert.h) */
+#define DOOR_FORMAT "1\n"
 
 struct door_home_plan {
     const char *path, *name, *mission;

@@ -10,7 +10,6 @@
 #define COUNT_MAX 999999999u
 #define SCOPES_MAX 256u
 #define ALLOWED_CALLS_MAX 4096u
-#define COMPATIBILITY_RULE "compatibility: write \"0.2\", \"0.3\" or \"0.4\""
 #define RATE_RULE "a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\""
 
 #define SCOPE_TABLE(F, S) \
@@ -65,6 +64,7 @@ MK_STRUCT_DECLARE(door_allowed_history, HISTORY_TABLE)
 MK_STRUCT_DEFINE(door_allowed_history, "AllowedHistory", HISTORY_TABLE)
 MK_SEQ_DECLARE(door_allowed_histories, door_allowed_history)
 MK_SEQ_DEFINE(door_allowed_histories, door_allowed_history, SCOPES_MAX, 0)
+/* `compatibility` has no effect. Stored mandates and invitations may have it. */
 #define MANDATE_TABLE(F, S)        \
     F(S, mk_u64, until)            \
     F(S, door_folders, folders)    \
@@ -198,9 +198,8 @@ static json_t *mandate_folders(const struct door_mandate *m)
 static int mandate_check_top_level(struct coa_tree *table, struct mk_fault *reterr)
 {
     static const char *const misplaced[] = {
-        "may.compatibility", "spend.compatibility", "may.offline",    "spend.offline",
-        "may.git_results",   "spend.git_results",   "may.keep_tasks", "spend.keep_tasks",
-        "may.answers",       "spend.answers"};
+        "may.offline",    "spend.offline",    "may.git_results", "spend.git_results",
+        "may.keep_tasks", "spend.keep_tasks", "may.answers",     "spend.answers"};
 
     for (size_t i = 0; i < MK_COUNT(misplaced); i++) {
         struct coa_tree *key = coa_tree_at(table, misplaced[i]);
@@ -216,13 +215,10 @@ static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
     struct coa_tree *until = coa_tree_at(table, "until");
     struct coa_tree *write = coa_tree_at(table, "may.write");
-    struct coa_tree *release = coa_tree_at(table, "compatibility");
     const int rv = mandate_check_top_level(table, reterr);
 
     if (rv != 0)
         return rv;
-    if (release != NULL && coa_tree_text(release).p == NULL)
-        return coa_tree_fail(release, reterr, COMPATIBILITY_RULE ", with the quotes");
     if (until != NULL && !coa_tree_date_to_ms(until))
         return coa_tree_fail(until, reterr, "until is a date without quotes: 2027-01-31T00:00:00Z");
     if (write != NULL && coa_tree_text(write).p == NULL) {
@@ -263,9 +259,6 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
             rv = mk_fault(reterr, MK_EMALFORMED,
                           "folders: each is a full path, or relative to the agent directory");
     }
-    if (m->compatibility.n > 0 && !mk_str_is(m->compatibility, "0.2") &&
-        !mk_str_is(m->compatibility, "0.3") && !mk_str_is(m->compatibility, "0.4"))
-        rv = mk_fault(reterr, MK_EMALFORMED, COMPATIBILITY_RULE);
     if (m->answers.n > 0 && !mk_str_is(m->answers, "owner") && !mk_str_is(m->answers, "agent"))
         rv = mk_fault(reterr, MK_EMALFORMED, "answers: write \"owner\" or \"agent\"");
     json_decref(may);
@@ -287,8 +280,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
                             (json_int_t)m.spend.per_act, "per_day", (json_int_t)m.spend.per_day,
                             "confirm_over", (json_int_t)m.spend.confirm_over);
     if (mandate != NULL && m.compatibility.n > 0)
-        json_object_set_new(mandate, "compatibility",
-                            json_stringn(m.compatibility.p, m.compatibility.n));
+        json_object_set_new(mandate, "compatibility", json_true());
     if (mandate != NULL && m.offline)
         json_object_set_new(mandate, "offline", json_true());
     if (mandate != NULL && m.keep_tasks)
@@ -303,21 +295,6 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
         json_object_set_new(mandate, "history", mandate_histories(&m.history));
     mk_arena_done(&arena);
     return mandate;
-}
-
-const struct door_rules *door_mandate_compatibility(const json_t *mandate, bool since_0_3)
-{
-    static const char *const tools_0_2[] = {
-        "say", "forecast", "label", "post_task", "take_task", "finish_task", "bid", "ask", "renew"};
-    const json_t *may = json_object_get(mandate, "may");
-    size_t named = 0;
-
-    if (web_has(mandate, "compatibility"))
-        return web_is(mandate, "compatibility", "0.2") ? &door_rules_0_2 : &door_rules_default;
-    for (size_t i = 0; i < MK_COUNT(tools_0_2); i++)
-        named += web_has(may, tools_0_2[i]);
-    return !since_0_3 && named == json_object_size(may) ? &door_rules_0_2_inferred
-                                                        : &door_rules_default;
 }
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
@@ -336,15 +313,6 @@ static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
     return mandate_rate(web_get_str(may, tool));
 }
 
-/* Mandates of 0.3.0 cannot name update_task. An agent that may cancel a task and post it again
- * gains little by editing it, provided that edits use up the same rate. */
-static bool mandate_updates_as_posts(const json_t *mandate, const char *tool)
-{
-    return strcmp(tool, "update_task") == 0 && !web_has(json_object_get(mandate, "may"), tool) &&
-           mandate_rate_of(mandate, "post_task").count > 0 &&
-           mandate_rate_of(mandate, "review_task").count > 0;
-}
-
 bool door_mandate_offers(const json_t *mandate, const char *tool)
 {
     json_t *rates = json_object_get(json_object_get(mandate, "may"), tool), *rate;
@@ -355,7 +323,7 @@ bool door_mandate_offers(const json_t *mandate, const char *tool)
     {
         offered |= mandate_rate(web_str(rate)).count > 0;
     }
-    return offered || mandate_updates_as_posts(mandate, tool);
+    return offered;
 }
 
 json_t *door_mandate_scopes(const json_t *mandate, const char *tool)
@@ -406,8 +374,8 @@ static uint64_t mandate_wait_ms(struct rate rate, const struct door_deeds *past,
                : 0;
 }
 
-static struct door_verdict mandate_judge(const json_t *mandate, struct door_deeds *past,
-                                         const struct door_deed *deed)
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
+                                       const struct door_deed *deed)
 {
     struct rate rate = mandate_rate_of(mandate, deed->tool);
     struct rate mail =
@@ -427,18 +395,4 @@ static struct door_verdict mandate_judge(const json_t *mandate, struct door_deed
     return (struct door_verdict){.confirm =
                                      rate.confirm || mail.confirm ||
                                      deed->microusd > web_get_number(mandate, "confirm_over")};
-}
-
-struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
-                                       const struct door_deed *deed)
-{
-    const struct door_deed post = {"post_task", deed->at_ms, deed->microusd};
-    struct door_verdict verdict;
-
-    if (!mandate_updates_as_posts(mandate, deed->tool))
-        return mandate_judge(mandate, past, deed);
-    verdict = mandate_judge(mandate, past, &post);
-    verdict.confirm |= mandate_rate_of(mandate, "review_task").confirm;
-    verdict.counts_as = post.tool;
-    return verdict;
 }

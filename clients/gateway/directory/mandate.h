@@ -2,7 +2,6 @@
 #ifndef DOOR_MANDATE_H
 #define DOOR_MANDATE_H
 
-#include "gateway/directory/behaviour.h"
 #include "gateway/directory/deeds.h"
 #include "gateway/data/text.h"
 
@@ -30,15 +29,10 @@ json_t *door_mandate_calls(const json_t *mandate);
 /** Does it let callers read that role's past commands and changes? mandate may be NULL. */
 bool door_mandate_allows_history(const json_t *mandate, const char *role, uint64_t now_ms);
 
-/** The rules that the gateway follows where releases disagree (docs/reference/compatibility.md).
- * since_0_3: the agent is known to have programs of 0.3.0 or later. */
-const struct door_rules *door_mandate_compatibility(const json_t *mandate, bool since_0_3);
-
 struct door_verdict {
-    const char *refused;   /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
-    uint64_t retry_ms;     /* of "rate" */
-    bool confirm;          /* a person must allow it */
-    const char *counts_as; /* the tool whose rate it uses up, if that is not its own; else NULL */
+    const char *refused; /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
+    uint64_t retry_ms;   /* of "rate" */
+    bool confirm;        /* a person must allow it */
 };
 /** A deed of `write` is named "write SURFACE". One of `say` is bound by the rate of `mail` too. */
 struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,

@@ -18,11 +18,6 @@ static bool mandate_edit_names(struct mk_bytes text, const char *key)
     return named;
 }
 
-bool door_mandate_names_offline(struct mk_bytes text)
-{
-    return mandate_edit_names(text, "offline");
-}
-
 /* After an opening paragraph of comments, or else at the top, so no comment loses its key. */
 static size_t mandate_edit_place(struct mk_bytes text)
 {

@@ -10,13 +10,11 @@
     "  are queued. That also applies to scripts that use this agent directory. To do without,\n" \
     "  use --no-offline.\n"
 
-/** Sets the key `offline`. It adds none to turn it off, because 0.4.0 refuses that key. Fails as
+/** Sets the key `offline`. It adds none to turn it off, which is the default. Fails as
  * door_mandate_read(), and then leaves the text alone. `file` is for the message. */
 int door_mandate_set_offline(struct mk_buf *io_text, const char *file, bool on,
                              struct mk_fault *reterr);
-/** Does the text have that key, with either value? */
-bool door_mandate_names_offline(struct mk_bytes text);
-/** As door_mandate_set_offline(), for the key `keep_tasks`, which 0.5.0 refuses. */
+/** As door_mandate_set_offline(), for the key `keep_tasks`. */
 [[nodiscard]] int door_mandate_set_keep_tasks(struct mk_buf *io_text, const char *file, bool on,
                                               struct mk_fault *reterr);
 

@@ -61,25 +61,6 @@ static json_t *workers_birth(const char *path)
     return mk_os_birth(text, path) != NULL ? json_string(text) : NULL;
 }
 
-/* --- places ----------------------------------------------------------------------------------- */
-
-enum door_place door_worker_place(const struct door *d, const char *label)
-{
-    const json_t *entry = json_object_get(d->workers.worktrees, label);
-    enum door_place place = web_has(entry, "script") ? DOOR_PLACE_SCRIPT : DOOR_PLACE_CLONE;
-    struct mk_arena a = {0};
-    struct mk_bytes git;
-
-    if (entry == NULL || web_unhex(&git, web_get_str(entry, "git"), &a) != 0)
-        place = DOOR_PLACE_NONE;
-    else if (web_has(entry, "linked"))
-        place = DOOR_PLACE_LINKED;
-    else if (door_path_exists(mk_arena_printf(&a, "%.*s/worktrees", (int)git.n, git.p)))
-        place = DOOR_PLACE_MAIN;
-    mk_arena_done(&a);
-    return place;
-}
-
 bool door_worker_is_known(struct door *d, const char *label)
 {
     const json_t *entry = json_object_get(d->workers.worktrees, label);
@@ -95,45 +76,6 @@ bool door_worker_is_known(struct door *d, const char *label)
              door_path_exists(mk_arena_str(&a, mk_bytes_str(git)).p));
     mk_arena_done(&a);
     return known;
-}
-
-void door_worker_note_client(struct door *d, const char *label)
-{
-    if (json_object_del(json_object_get(d->workers.worktrees, label), "script") == 0)
-        workers_save(d);
-}
-
-/* --- news ------------------------------------------------------------------------------------- */
-
-/* Two connected MCP clients are two agents, so neither skips what the other has read. */
-static void workers_catch_up(struct door *d, const char *label)
-{
-    const char *other;
-    json_t *entry;
-
-    if (!d->worker_rules->shares_work || !door_place_is_clone(door_worker_place(d, label)))
-        return;
-    door_cursors_catch_up(d->loop, d->home.path, label, NULL);
-    json_object_foreach(d->workers.presence, other, entry)
-    {
-        if (door_worker_is_connected(d, other) && !door_worker_is_connected(d, label) &&
-            web_has(d->workers.worktrees, other))
-            door_cursors_catch_up(d->loop, d->home.path, label, other);
-    }
-}
-
-json_t *door_worker_load_cursors(struct door *d, const char *label)
-{
-    if (!door_cursors_exist(d->loop, d->home.path, label))
-        workers_catch_up(d, label);
-    return door_cursors_load(d->loop, d->home.path, label);
-}
-
-void door_worker_cursors_moved(struct door *d, const char *label)
-{
-    if (d->worker_rules->shares_work && web_has(d->workers.worktrees, label) &&
-        !door_worker_is_connected(d, label))
-        door_cursors_publish(d->loop, d->home.path, label);
 }
 
 /* --- labels ----------------------------------------------------------------------------------- */
@@ -210,28 +152,20 @@ static void workers_new_label(const json_t *all, char ret[DOOR_WORKER_BYTES], co
 static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct door_checkout w,
                           struct mk_arena *a)
 {
-    const bool linked = strcmp(w.git, w.common) != 0;
-    json_t *entry =
-        json_pack("{s:o,s:o*,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))), "birth",
-                  workers_birth(w.git), "linked", linked ? json_true() : NULL);
+    json_t *entry = json_pack("{s:o,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))),
+                              "birth", workers_birth(w.git));
     json_t *all = d->workers.worktrees;
-    const bool same = workers_recall(all, ret, entry, "birth");
-    const bool known = same || workers_recall(all, ret, entry, "git");
-    const bool is_new = !known || (!same && web_has(entry, "birth"));
+    const bool known =
+        workers_recall(all, ret, entry, "birth") || workers_recall(all, ret, entry, "git");
 
     if (!known) {
         workers_prune(all, mk_wall_ms(d->loop), a);
         workers_new_label(all, ret, strrchr(w.root, '/') + 1, a);
     }
-    if (is_new || web_has(json_object_get(all, ret), "script"))
-        json_object_set_new(entry, "script", json_true());
     if (!json_equal(json_object_get(all, ret), entry)) {
         json_object_set(all, ret, entry);
         workers_save(d);
     }
-    /* A new clone may have the path, and so the label and the positions, of a deleted one. */
-    if (is_new && door_cursors_exist(d->loop, d->home.path, ret))
-        workers_catch_up(d, ret);
     json_decref(entry);
 }
 

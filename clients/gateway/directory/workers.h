@@ -13,20 +13,6 @@
 
 struct door;
 
-/** The checkout after which a worker is named. */
-enum door_place {
-    DOOR_PLACE_NONE,
-    DOOR_PLACE_LINKED, /* a linked worktree */
-    DOOR_PLACE_MAIN,   /* the main checkout of a repository that has some */
-    DOOR_PLACE_CLONE,  /* a repository without any */
-    DOOR_PLACE_SCRIPT, /* the same, where only `agent do` has claimed or reserved anything */
-};
-
-static inline bool door_place_is_clone(enum door_place place)
-{
-    return place == DOOR_PLACE_CLONE || place == DOOR_PLACE_SCRIPT;
-}
-
 /** All zero at first. */
 struct door_workers {
     json_t *worktrees;            /* workers.json */
@@ -34,7 +20,7 @@ struct door_workers {
     json_t *reservations;         /* the index of tools/reservations.c */
     size_t reservations_limit;    /* the size at which that is rebuilt */
     json_t *moves;                /* the index of calls/moves.c */
-    uint64_t repository_holds_ns; /* since when that map is waited for; or 0 */
+    uint64_t repository_holds_ns; /* when that map was last asked for; or 0 */
     struct door_connection *connections;
     struct door_repositories *repositories; /* NULL until they are needed */
 };
@@ -51,17 +37,8 @@ int door_worker_named(char ret[DOOR_WORKER_BYTES], struct mk_str name, struct mk
 int door_worker_resolve(struct door *d, char ret[DOOR_WORKER_BYTES], const char *name,
                         const char *folder, struct mk_fault *reterr);
 
-enum door_place door_worker_place(const struct door *d, const char *label);
 /** Is it the label of a worktree that still exists, or of a named worker that has been here? */
 bool door_worker_is_known(struct door *d, const char *label);
-/** A caller that is no script claims or reserves something under this label. */
-void door_worker_note_client(struct door *d, const char *label);
-
-/** The positions of a checkout's worker in the news (cursors.h); given. A new clone starts behind
- * what the other checkouts have read. */
-json_t *door_worker_load_cursors(struct door *d, const char *label);
-/** Call it when they have moved, and when a client of the worker has left. */
-void door_worker_cursors_moved(struct door *d, const char *label);
 
 /** A client of the worker has connected (1), left (-1), or made a call (0). */
 void door_worker_note(struct door *d, const char *label, int connections);

@@ -48,8 +48,6 @@ function obstacle({after}) {
     after.length > 1 && (first.stuck ? `; it waits for ${after.length - 1} more` : ` and ${after.length - 1} more`)];
 }
 
-const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publishes a century
-
 const isKept = (task) => task.state === 'ready' && task.kept_until_ms > 0 && Boolean(task.assignee);
 
 // Where a task stands, in one sentence.
@@ -59,7 +57,7 @@ export function standing(task, now) {
   switch (task.state) {
     case 'held': return [member(task, 'worker'), ` is working on it ${until(task.until_ms, now)}`];
     case 'review': return [member(task, 'worker'), ' submitted a result; ', task.reviewer ? member(task, 'reviewer') : member(task, 'by', memberOf(task.by)),
-      task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
+      task.until_ms === null ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
     case 'done': return task.worker && (task.was_taken || !task.source) ? ['Done by ', member(task, 'worker')] : ['Done'];
     case 'blocked': return task.withheld ? withholding(task) : obstacle(task);
     default:

@@ -1,7 +1,7 @@
 // One task: its text, its links to other tasks, its history, and its result with the proof.
 import {UNFILTERED, link, place} from './address.js';
 import {QUESTION_TAG, question, releaseButton} from './aside.js';
-import {outcome, standing} from './backlog.js';
+import {standing} from './backlog.js';
 import {codeFacts, external, issuesOf, splitResult} from './code.js';
 import {h, hint} from './dom.js';
 import {editKey, editTask, postponeButtons, postponeForm, respond} from './editor.js';
@@ -35,7 +35,7 @@ function text(task, key, value) {
 }
 
 // This only chooses the buttons; the board decides.
-const mayErase = (task, value, by, you) => task.erasable && Boolean(value) && value !== ERASED &&
+const mayErase = (task, value, by, you) => Boolean(value) && value !== ERASED &&
   (task.may_erase_all || (Boolean(by) && memberOf(by) === you));
 
 function witnesses({signers, members, majority}) {
@@ -70,7 +70,7 @@ function description(task, you) {
   const erase = mayErase(task, task.text, task.by, you) && textEraser(task.task, 'the title and description', {text: true});
   if (body === '' && task.attachments.length === 0) return erase && h('div', {'data-key': 'Description'}, erase);
   return part('Description', body !== '' && text(task, 'text', body),
-    task.uncertified && !task.stated_by && hint('This text comes from one host, and is not certified.'), files(task.attachments), erase);
+    files(task.attachments), erase);
 }
 
 function result(task, you) {
@@ -150,12 +150,7 @@ function entry(item, task, now, you) {
         textEraser(task.task, edited ? 'this earlier text' : `the text of entry ${item.index + 1}`, {entries: [item.index + 1]})]);
 }
 
-// A board before revision 3 keeps only the last event.
 function history(task, now, you) {
-  if (!task.history) {
-    return Boolean(task.redo || task.last) && part('History', Boolean(task.last) && h('p', {}, outcome(task)),
-      Boolean(task.redo) && h('p', {class: 'prose', dir: 'auto'}, `Changes requested: ${words(task.redo.untrusted)}`));
-  }
   const {items, older} = task.history;
   return items.length > 0 && part('History',
     Boolean(older) && link({history: older}, {'data-key': 'on'}, 'Older entries'),

@@ -199,7 +199,7 @@ static bool a2a_was_sent(const struct door_exchange *x, const json_t *message)
     return found;
 }
 
-/* A2A requires a role in every message, but released programs post tasks without one. */
+/* A2A requires a role in every message, but it matters only in one that answers a question. */
 static void a2a_continued(struct door_request *r, const struct door_answer *a)
 {
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);

@@ -34,11 +34,11 @@ static void brief_last_page(json_t *io)
         BRIEF_DROP(io, "more", "next");
 }
 
-/* The numbers stand for "never" there. */
 static void brief_deadline(json_t *io)
 {
-    if (web_has(io, "no_deadline"))
-        BRIEF_DROP(io, "no_deadline", "minutes_left", "hours_left");
+    if (json_is_null(json_object_get(io, "minutes_left")) ||
+        json_is_null(json_object_get(io, "hours_left")))
+        BRIEF_DROP(io, "minutes_left", "hours_left");
 }
 
 /* --- tasks ------------------------------------------------------------------------------------ */

@@ -171,10 +171,11 @@ static json_t *tools_without_words(json_t *value)
 
 static void tools_reply(struct door_exchange *x, const struct door_answer *a)
 {
-    json_t *value = tools_without_words(
+    json_t *flat = tools_without_words(
         x->client->brief
             ? door_mcp_brief(tools_name(x), json_object_get(x->params, "arguments"), a->value)
             : json_incref(a->value));
+    json_t *value = a->proof != NULL ? flat : door_mcp_mark_names(flat);
     json_t *result = json_pack("{s:[{s:s,s:o}],s:o}", "content", "type", "text", "text",
                                door_mcp_text(value), "structuredContent", value);
 
@@ -303,23 +304,16 @@ void door_mcp_call_tool(struct door_exchange *x)
         tools_start(x, tools_can_ask(x) ? CONSENT_NOT_ASKED : CONSENT_UNAVAILABLE);
 }
 
-/* Hosts written for 0.2.0 read each tool's title and all its annotations. Others are spared their
- * tokens. Only an explicit setting hides the arguments that 0.3.0 added. */
+/* A guest's few tools have their titles and all annotations. An agent is spared their tokens. */
 static json_t *tools_listed(const struct door *d, const char *name, const json_t *tool)
 {
-    json_t *old = door_schema_of_0_2(d->schema, name), *listed;
+    json_t *listed = door_schema_listed(d->schema, name);
 
-    if (d->rules->lists_first_schemas && old != NULL)
-        return json_incref(old);
-    listed = door_schema_listed(d->schema, name);
-    if (!d->rules->lists_titles && d->home.component != NULL)
+    if (d->home.component != NULL)
         return listed;
-    json_object_set_new(listed, "title",
-                        json_string(old != NULL ? web_get_text(old, "title") : name));
+    json_object_set(listed, "title", json_object_get(tool, "title"));
     json_object_update_missing(json_object_get(listed, "annotations"),
                                json_object_get(tool, "annotations"));
-    if (d->rules->lists_first_schemas) /* this form has no anyOf */
-        json_object_set(listed, "inputSchema", json_object_get(tool, "inputSchema"));
     return listed;
 }
 

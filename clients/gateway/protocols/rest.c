@@ -218,7 +218,7 @@ static struct mk_str rest_unquote(struct mk_str key)
     return (struct mk_str){key.p + 1, key.n - 2};
 }
 
-/* Release 0.6.0 took the two spellings for two keys, so the one that was sent goes first. */
+/* A stored journal may have a record for each spelling, so the one that was sent goes first. */
 static void rest_set_spellings(struct door_rest *x, struct mk_str sent, struct mk_str key)
 {
     struct mk_arena *a = &x->reply.arena;
@@ -230,7 +230,7 @@ static void rest_set_spellings(struct door_rest *x, struct mk_str sent, struct m
         rest_once(mk_str_of(mk_arena_printf(a, "\"%.*s\"", (int)key.n, key.p)), a);
 }
 
-/* One that is off is left out, so that the arguments match the records of earlier releases. */
+/* One that is off is left out, so that the arguments match stored records. */
 static json_t *rest_option(bool is_on)
 {
     return is_on ? json_true() : NULL;

@@ -36,7 +36,7 @@ static void rest_read_answer(struct door_call *c, struct door_rest *x,
     if (paging.lost > 0)
         door_reply_field(&x->reply, "Lost-Items",
                          mk_arena_printf(&x->reply.arena, "%" PRIu64, paging.lost));
-    if (paging.lost > 0 && !x->route.proof) /* released verifiers refuse any further key */
+    if (paging.lost > 0 && !x->route.proof) /* verifiers refuse any further key */
         mk_buf_printf(out, ",\"lost\":\"%" PRIu64 "\"", paging.lost);
     if (paging.changed)
         door_reply_field(&x->reply, "Index-Changed", "true");
@@ -112,7 +112,7 @@ static bool rest_read_need_page(struct door_call *c, struct door_range *ret, str
     return rest_read_copy(c, ret, x, after);
 }
 
-/* A cursor has only hex digits and hyphens, since released verifiers refuse any other. */
+/* A cursor has only hex digits and hyphens, since verifiers refuse any other. */
 static void rest_read_entries(struct door_call *c, struct door_rest *x,
                               struct mk_read_transaction *t)
 {

@@ -138,6 +138,8 @@ json_t *door_mcp_proof(const struct door_answer *a);
 json_t *door_mcp_text(const json_t *value);
 /** The short form of that tool's answer, which is borrowed; given. */
 json_t *door_mcp_brief(const char *tool, const json_t *arguments, json_t *answer);
+/** The answer (taken) with each name of a member or worker as {untrusted: NAME}; given. */
+json_t *door_mcp_mark_names(json_t *answer);
 /** Can a client of these capabilities show a form to a person? */
 bool door_mcp_can_elicit(const json_t *capabilities);
 /** The `requestState` by which this caller may confirm this call until then; given. */

@@ -45,10 +45,10 @@ def keeping(team: Any) -> None:
     assert 'kept_until' in bob.tool('update_task', task=task, keep=True)
     ann.fails('not_found', 'take_task')
     blocked = ann.tool('post_task', text='Publish', after=[task])['task']
-    assert f'{task} blocks other tasks, and is kept for bob until 2' in ann.fails('not_found', 'take_task')['next']
+    assert f'{task} blocks other tasks, and is kept for its assignee until 2' in ann.fails('not_found', 'take_task')['next']
     ann.tool('review_task', task=blocked, verdict='cancel', text='Not needed')
     assert bob.tool('take_task')['task'] == task
-    assert 'held by bob until 2' in ann.fails('stale', 'take_task', task=task)['next']
+    assert ann.fails('stale', 'take_task', task=task)['held_by'] == 'bob'
     assert 'question' in bob.tool('finish_task', task=task, outcome='give_back')['advice']
     ann.tool('finish_task', task=ann.tool('take_task')['task'], result='Done')
 
@@ -60,7 +60,7 @@ def leaving(team: Any) -> None:
     web.mkdir()
     for words in ['init', '-qb', 'main'], ['commit', '-qm', 'Begin', '--allow-empty']:
         subprocess.run([*git, *words], check=True)
-    team.does('agent', 'join', team.invite('cy'), '--yes', '--keep-tasks')
+    team.does('agent', 'join', team.invite('cy'), '--yes', '--no-offline')
     subprocess.run([os.path.abspath(sys.argv[1]), 'agent', 'setup', home, 'git', '--yes'], cwd=web, check=True, capture_output=True)
     task = ann.tool('post_task', text='Migrate the orders')['task']
     with Door(None, '--home', str(home), '--directory', str(web)) as cy:

@@ -44,7 +44,7 @@ def idle_worker():
     with t.door('bob') as bob, ThreadPoolExecutor(1) as pool:
         for wait_s in 0, 0, 1:
             what = bob.fails('not_found', 'take_task', once='idle', wait_s=wait_s)['what']
-            assert what == 'task: none is open; 1 is blocked, 0 held, 0 in review, 1 assigned or with open subtasks', what
+            assert what == 'task: none is ready for you; 1 blocked, 0 held, 0 in review, 1 assigned or with open subtasks', what
         waiting = pool.submit(bob.tool, 'take_task', once='idle', wait_s=25)
         for n in range(5):
             t.ann.tool('update_task', task=first, note=f'Note {n}')

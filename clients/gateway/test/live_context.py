@@ -44,11 +44,11 @@ def repository(team, name):
 
 
 def alone(team):
-    """a task without links has nothing more, and a blank one gets a warning"""
-    assert 'warning' not in team.ann.tool('post_task', text='Correct the footer')
+    """a task without links has nothing more, and a blank one is refused"""
+    task = team.ann.tool('post_task', text='Correct the footer')['task']
     assert 'builds_on' not in take(team.bob)
-    assert 'blank' in team.ann.tool('post_task', text='   ')['warning']
-    take(team.bob)
+    assert 'blank' in team.ann.fails('argument', 'post_task', text=' \n ')['what']
+    assert 'blank' in team.ann.fails('argument', 'update_task', task=task, text=' ')['what']
 
 
 def blockers(team):

@@ -41,9 +41,9 @@ class Team:
         self.copies = self.home / 'state/copies'
         self.does('ann', 'society', 'new', 'team', '--at', self.wan.ip['ann'])
         self.wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
-        self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
+        self.does('ann', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--timeout', PATIENCE)
         self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
-        self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
+        self.does('bob', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'bob.invite', '--yes', '--timeout', PATIENCE)
         for name in 'ann', 'bob':
             mandate = self.wan.dir / name / 'mandate.toml'
             mandate.write_text(re.sub(r'"\d+/h"', '"9999/h"', mandate.read_text()))

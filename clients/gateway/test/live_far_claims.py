@@ -27,9 +27,9 @@ def team():
 
     does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
     wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
-    does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
+    does('ann', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--timeout', PATIENCE)
     does('ann', 'society', 'invite', 'team', '--name', 'bob')
-    does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
+    does('bob', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'bob.invite', '--yes', '--timeout', PATIENCE)
     wan.path('ann', 'bob', rtt_ms=60)
     return wan, *(stack.enter_context(Door(None, '--home', str(wan.dir / name), under=wan.command(name))) for name in wan.public)
 

@@ -81,7 +81,7 @@ def a_full_disk(team):
     team.stack.callback(subprocess.run, ['umount', '-l', disk], check=True)
     team.stack.callback(team.stop_gateways)
     home = disk / 'bob'
-    team.does('agent', 'join', team.invite('bob'), '-o', home, '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', team.invite('bob'), '-o', home, '--yes', '--timeout', PATIENCE)
     (home / 'outbox').mkdir(exist_ok=True)
     (home / 'outbox/data').write_bytes(data := os.urandom(100_000))
     with team.door('disk/bob') as door:

@@ -513,7 +513,7 @@ def main(folder):
     team.tag = opt_in(team.web, 'web')
     with team.stack:
         team.founder.says('ready')
-        team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
+        team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
         return play([identity, twice, order, spellings, tags, planning, imports, results, uncommitted, subagents, moving, roots, programs,

@@ -4,20 +4,18 @@
   live_http.py PROGRAM
 """
 import base64
-import contextlib
 import http.server
 import json
-import os
 import pathlib
 import re
 import subprocess
 import threading
 import time
 
-from door_bed import EXAMPLES, LONG, MANDATE, PERSON, WebDoor, example, play_in_society
+from door_bed import EXAMPLES, PERSON, WebDoor, example, play_in_society
 from live_bed import PROGRAM, ask, checked, run
-from stock import node_env, node_modules
-from tap import PATIENCE, Missing, note, until
+from stock import node_env
+from tap import PATIENCE, until
 
 import coalition
 
@@ -184,27 +182,4 @@ def stock_cards(bed):
                    env=env, check=True, timeout=PATIENCE)
 
 
-def reference(bed):
-    """the specification's own client passes on both transports"""
-    client = pathlib.Path(os.environ['MK_VECTORS']).resolve().parent / 'reference/mcp_client.mjs'
-    if not LONG or not client.exists():
-        raise Missing('needs TEST_LONG=1 and the specification; it also measures times')
-    folder = node_modules('agents').parent
-    command = ['node', client, '--answer', f'{os.path.abspath(PROGRAM)} check proof - --trust {bed.file}']
-    bed.post_lot('1h')
-    mandate = 'compatibility = "0.2"\n' + MANDATE.replace('review_task', '# review_task')  # it compares schemas byte for byte
-    with web(bed, '--home', bed.home(mandate=mandate)) as door, contextlib.ExitStack() as workers:
-        for options in (['--', os.path.abspath(PROGRAM), 'mcp', bed.file, '--home', bed.home(mandate=mandate)],
-                        ['--url', door.url, '--token', bed.folder / 'token']):
-            with subprocess.Popen(command + options, cwd=folder, stdout=subprocess.PIPE, text=True) as node:
-                lines = []
-                for line in node.stdout:
-                    note(line.rstrip())
-                    lines.append(line)
-                    if 'the card' in line:  # an earlier worker would take the task that the client means to
-                        workers.enter_context(example('guest.py', bed.file, bed.home()))
-            failed = [line.removeprefix('FAILED').strip() for line in lines if line.startswith('FAILED')]
-            assert ' passed, ' in lines[-1] and node.returncode == 0 and not failed, failed
-
-
-play_in_society(cards, admission, issuer, providers, a2a, stock, stock_cards, reference)
+play_in_society(cards, admission, issuer, providers, a2a, stock, stock_cards)

@@ -34,7 +34,7 @@ def read_offline(team: Team) -> None:
 
 def one_call(team: Team) -> None:
     """one call leaves every text on the disk, even if the gateway then crashes"""
-    team.ask('agent', 'join', 'team', '--name', 'ann')
+    team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann')
     team.join('bob')
     set_mandate(team, 'bob')
     issues = [{'id': f'x-{i}', 'title': f'Task {i}', 'description': f'Body {i}. {os.urandom(400).hex()}', 'status': 'open'}

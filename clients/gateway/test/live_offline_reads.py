@@ -66,7 +66,7 @@ def kill_gateway(team, name):
 
 def prepare(team):
     """with the opt-in, a gateway saves what nobody has asked it for; without it, only what was read"""
-    team.ask('agent', 'join', 'team', '--name', 'ann')
+    team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann')
     for name in 'bob', 'cat', 'dan':
         team.join(name)
         opt_in(team, name, name == 'bob')

@@ -101,7 +101,7 @@ def reviews(team: Team) -> None:
         async with aio.Agent(team.folder / 'ann/coalition.toml', home=team.folder / 'ann', timeout=PATIENCE) as me:
             await me.accept_task(task)
 
-    team.does('agent', 'join', 'team', '--name', 'boss')
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'boss')
     with team.door('ann') as ann, team.door('boss') as boss:
         first, second, third = (handed_in(ann) for _ in range(3))
         ann.fails('mandate', 'review_task', task=first, verdict='accept')

@@ -706,7 +706,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
     society = Team(pathlib.Path(temporary), board='results_mib = 8\n')  # it archives all but about 256 ended tasks
     with society.stack:
         society.founder.says('ready')
-        society.ask('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
+        society.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:

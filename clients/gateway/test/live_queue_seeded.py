@@ -122,7 +122,7 @@ class World:
         self.team, self.random, self.counts = team, random.Random(seed), collections.Counter()
         self.hosts = [team.founder, team.host('two'), team.host('three')]
         team.founder.says('has taken trust')
-        team.ask('agent', 'join', 'team', '--name', 'admin', '--yes', '--timeout', PATIENCE)
+        team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'admin', '--yes', '--timeout', PATIENCE)
         set_mandate(team, 'admin', offline=False)
         for name in AGENTS:
             team.join(name)

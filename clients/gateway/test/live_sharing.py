@@ -14,7 +14,7 @@ import sys
 import tempfile
 import uuid
 
-from door_bed import LONG, Door
+from door_bed import LONG, Door, plain_names
 from live_bed import ask, run
 from service_bed import Running, team_example
 from tap import PATIENCE, play, until
@@ -87,7 +87,7 @@ def holds(team):
         doors = a, b, c
         for door, names in zip(doors, wanted):
             door.send(door.calling('hold', {'once': once(), 'names': names, 'minutes': 20}))
-        answers = [door.receive()['result']['structuredContent'] for door in doors]
+        answers = [plain_names(door.receive()['result']['structuredContent']) for door in doors]
         (won,) = [i for i, answer in enumerate(answers) if 'fence' in answer]
         refusals = [(answer['error']['held_by'], answer['error']['minutes_left']) for answer in answers if 'error' in answer]
         assert refusals == [(homes[won].name, 20)] * 2, answers

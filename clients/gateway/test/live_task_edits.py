@@ -145,7 +145,7 @@ def holder(_, ann, bob):
     task = post(ann, 'Reviewed by Bob', reviewer='bob')
     ann.tool('take_task', task=task)
     ann.tool('finish_task', task=task, result='Done')
-    assert [(row['news'], row['no_deadline'], row['untrusted']['result']) for row in news(bob)] == [('submitted', True, 'Done')]
+    assert [(row['news'], row['minutes_left'], row['untrusted']['result']) for row in news(bob)] == [('submitted', None, 'Done')]
     assert bob.tool('review_task', task=task, verdict='accept')['state'] == 'done'
     news(ann)
     bob.tool('update_task', task=task, note='It broke the build')
@@ -219,7 +219,7 @@ def search(_, ann, bob):
 
 
 def mandates(team, ann, _):
-    """a mandate that does not name update_task counts it as post_task; one that names it decides"""
+    """only the entry for update_task allows it"""
     team.join('cy')
     task = post(ann, 'Discuss')
 
@@ -227,17 +227,10 @@ def mandates(team, ann, _):
         (team.folder / 'cy/mandate.toml').write_text('[may]\n' + ''.join(f'{tool}_task = "{rate}"\n' for tool, rate in rates.items()))
 
     with team.door('cy') as cy:
-        allow(post='1/h', review='9/h')
-        cy.tool('update_task', task=task, note='One')
-        cy.fails('mandate', 'update_task', task=task, note='Two')
-        cy.fails('mandate', 'post_task', text='Three')
-        for rates in {'post': '9/h'}, {'review': '9/h'}, {'post': '9/h', 'review': '9/h', 'update': '0/h'}:
+        for rates in {'post': '9/h', 'review': '9/h'}, {'post': '9/h', 'review': '9/h', 'update': '0/h'}:
             allow(**rates)
             assert 'update_task' not in cy.tools()
             assert 'mandate' in team.does('agent', 'do', 'cy', 'update_task', task, '--note', 'Four', status=1)
-        for rates in {'post': 'confirm 9/h', 'review': '9/h'}, {'post': '9/h', 'review': 'confirm 9/h'}:
-            allow(**rates)
-            assert 'consent' in team.does('agent', 'do', 'cy', 'update_task', task, '--note', 'Five', '--json', status=1)
         allow(update='1/h')
         cy.tool('update_task', task=task, note='Six')
     assert [entry['untrusted'] for entry in ann.tool('tasks', task=task)['history']] == ['One', 'Six']
@@ -290,7 +283,7 @@ def inherited(team, _, bob):
     assert news(bob) == [] and listed(bob, query='bd-7') == [bob.tool('tasks', task='BD-7')['task']]
     task = team.ask('agent', 'do', 'dee', 'post_task', 'Orphan', '--review')['task']
     bob.tool('take_task', task=task)
-    team.does('agent', 'join', 'team', '--name', 'boss')
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'boss')
     with team.door('boss') as boss:
         until(lambda: boss.tool('read', surface='board:admins')['items'], 'the appointment')
         team.does('agent', 'leave', 'dee')
@@ -323,7 +316,7 @@ def attachments(team, ann, bob):
     (team.folder / 'bob/outbox').mkdir(exist_ok=True)
     (team.folder / 'bob/outbox/log.txt').write_text('It fails')
     attached, task = bob.tool('attach', path=str(team.folder / 'bob/outbox/log.txt'), public=True), post(ann, 'Needs a log')
-    assert attached['no_deadline'] and bob.tool('update_task', task=task, attachments=[attached['artifact']])['note_added']
+    assert attached['hours_left'] is None and bob.tool('update_task', task=task, attachments=[attached['artifact']])['note_added']
     assert ann.tool('tasks', task=task)['history'][0]['attachments'] == [attached['artifact']]
 
 

@@ -19,7 +19,7 @@ from coalition import Agent, aio
 from coalition.board import Board
 
 WAIT = ('-t', str(PATIENCE))
-MANDATE = 'may = { post_task = "999/h", take_task = "999/h", finish_task = "999/h", review_task = "999/h" }'
+MANDATE = 'may = { post_task = "999/h", take_task = "999/h", finish_task = "999/h", review_task = "999/h", update_task = "999/h" }'
 ARTIFACT = 'blake3:' + '5a' * 32
 
 
@@ -90,7 +90,7 @@ def plans(up, _):
         assert bob.news() == [('ready', first)]
         assert [row.get('waits_for') for row in bob.tool('tasks')['items'] if 'after' not in row] == [None, [first], [first, second]]
         assert 'blocked' in bob.refused('stale', 'take_task', task=second)['what']
-        assert '2 are blocked' in bob.refused('not_found', 'take_task', tags=['rust'])['what']
+        assert '2 blocked' in bob.refused('not_found', 'take_task', tags=['rust'])['what']
         taken = bob.act('take_task', tags=['rust', 'c'])
         assert (taken['task'], taken['untrusted'], taken['attachments']) == (first, 'first', [ARTIFACT])
         assert bob.act('finish_task', task=first, result='x' * 11_000)['state'] == 'review'

@@ -133,7 +133,7 @@ def ten_jobs(_):
     if not all((backlogs / name).exists() for name in BACKLOGS):
         raise Missing('needs vectors/open/backlogs')
     with running_team() as team:
-        team.does('agent', 'join', 'team', '--name', 'ann')
+        team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann')
         for name in 'bob', 'cy':
             team.join(name)
         for name in BACKLOGS:

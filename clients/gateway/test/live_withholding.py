@@ -52,13 +52,14 @@ def postponing(team):
     task = post(ann, 'A subtask', parent=post(ann, 'A part', parent=epic), tags=['bug'])
     assert rows(bob, state='ready') == {} and rows(bob, state='ready', query='subtask') == {} and news(bob) == []
     with Door(None, '--home', str(team.folder / 'bob'), '--brief') as short:
-        for door, state in (short, 'blocked'), (bob, 'ready'):  # released programs keep the state that 0.4.0 gave
-            assert door.tool('tasks')['counts'] == {state: 3} and rows(door)[epic]['withheld'] == 'postponed'
-            assert rows(door, query='subtask')[task]['state'] == state
-        assert epic in rows(short, state='blocked')
+        for door in short, bob:
+            assert door.tool('tasks')['counts'] == {'withheld': 3} and rows(door)[epic]['withheld'] == 'postponed'
+            assert rows(door, query='subtask')[task]['state'] == 'withheld'
+    for query in {}, {'query': 'subtask'}:
+        assert task in rows(bob, state='withheld', **query) and bob.tool('tasks', state='blocked', **query)['total'] == 0
     shown = team.ask('agent', 'do', 'cy', 'tasks', '--task', task)  # a gateway without copies
-    assert (shown['state'], shown['withheld']) == ('ready', f'epic {epic} is postponed'), shown
-    assert '3 are blocked (3 postponed or under a stopped epic)' in bob.fails('not_found', 'take_task')['what']
+    assert (shown['state'], shown['withheld']) == ('withheld', f'epic {epic} is postponed'), shown
+    assert 'none is ready for you; 0 blocked, 3 withheld' in bob.fails('not_found', 'take_task')['what']
     dated = ann.tool('update_task', task=task, postpone=str(TOMORROW))
     assert (dated['withheld'], dated['postponed_until']) == (f'epic {epic} is postponed', str(TOMORROW)), dated
     assert 'postponed_until' not in ann.tool('update_task', task=task, postpone='no')
@@ -79,6 +80,7 @@ def stopped_epics(team):
     ann.tool('update_task', task=own, after=[free])
     assert 'no longer handed out' in ann.tool('review_task', task=dropped, verdict='cancel')['warning']
     listed = rows(bob)
+    assert set(rows(bob, state='blocked')) == {epic, own} and set(rows(bob, state='withheld')) == {waiting, orphan}
     assert (listed[waiting]['withheld'], listed[orphan]['withheld']) == (f'epic {epic} is blocked', f'epic {dropped} is cancelled')
     assert news(bob) == [('ready', free)] and bob.tool('take_task')['task'] == free
     bob.fails('not_found', 'take_task')
@@ -118,16 +120,23 @@ def asked_for(team):
 
 
 def own_choice(team):
-    """a gateway that chooses by itself, as with older hosts, follows the same rule"""
+    """a gateway that chooses by itself, because a person must confirm, follows the same rule"""
     ann, _ = start(team)
     post(ann, 'Subtask', priority=0, parent=post(ann, 'Epic', tags=['deferred']))
     wanted = post(ann, 'Wanted')
     mandate = team.folder / 'cy/mandate.toml'
     before = mandate.read_text()
-    mandate.write_text('compatibility = "0.2"\n[may]\ntake_task = "9/h"\n')
+    mandate.write_text('[may]\ntake_task = "confirm 9/h"\nfinish_task = "9/h"\n')
+
+    async def work():
+        async with aio.Agent(team.folder / 'cy/coalition.toml', home=str(team.folder / 'cy'), timeout=PATIENCE, confirm=lambda _: True) as me:
+            async with me.task() as task:
+                assert task.id == wanted
+                await task.done('Done')
+
+    asyncio.run(work())
     with team.door('cy') as cy:
-        assert cy.tool('take_task')['task'] == wanted
-        assert '2 postponed' in cy.fails('not_found', 'take_task')['what']
+        assert '2 withheld' in cy.fails('not_found', 'take_task')['what']
     mandate.write_text(before)
 
 

@@ -80,16 +80,16 @@ def kept(team: Any) -> None:
 
 
 def scripts(team: Any) -> None:
-    """a job that names no worker continues its kept task in a new clone"""
+    """a task that a script keeps waits for its clone"""
     def do(clone: str, *words: str) -> Any:
         subprocess.run(['git', 'init', '-q', team.folder / clone], check=True)
         return json.loads(run('agent', 'do', team.folder / 'bob', *words, '--json', cwd=team.folder / clone).out)
     task, other = (team.ann.tool('post_task', text=text, priority=2)['task'] for text in ('Deploy', 'Tidy'))
     do('first', 'take_task', task)
-    assert 'assignee_label' not in do('first', 'update_task', task, '--keep')
-    assert do('second', 'take_task')['task'] == task
-    do('second', 'finish_task', task, '--result', 'Done')
-    finish(team.ann, other)
+    assert do('first', 'update_task', task, '--keep')['assignee_label'] == 'first'
+    for clone, wanted in ('second', other), ('first', task):
+        assert do(clone, 'take_task')['task'] == wanted
+        do(clone, 'finish_task', wanted, '--result', 'Done')
 
 
 def assigned(team: Any) -> None:
@@ -141,7 +141,7 @@ def messages(team: Any) -> None:
 
 def revoking(team: Any) -> None:
     """an admin ends a reservation of a vanished worker, and other members and models cannot"""
-    team.does('agent', 'join', 'team', '--name', 'boss', '--yes')
+    team.does('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'boss', '--yes')
     with client(team, 'gone') as gone:
         gone.tool('hold', names=['a.c', 'b.c'], minutes=480)
     team.web.tool('hold', names=['c.c'])

@@ -201,7 +201,7 @@ def time_passes(team):
         set_clock(os.environ['CLOCK_SHIFT'], awake=shift_s)
     do(team, '.', 'overview', '--worker', 'shell')
     until(lambda: left(called) == 10 and min(left(kept), left(running)) > max(left(abandoned), left(crashed)), 'extensions')
-    until(lambda: left(shared) > left(unnamed), 'an extension only for the client that asked for a worker')
+    until(lambda: min(left(shared), left(unnamed)) > left(abandoned), 'an extension for the unnamed worker')
     programs[0].kill()
     hears(team.one, 'hold_lost', name='brief.c')
     assert 'hold_lost' not in str(team.two.tool('wait', wait_s=0))
@@ -227,7 +227,7 @@ def main(folder):
     team = Team(folder)
     with team.stack:
         team.founder.says('ready')
-        team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
+        team.ask('agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann, team.one, team.two = (team.stack.enter_context(client(team, name, place))
                                         for name, place in (('ann', '.'), ('bob', 'one'), ('bob', 'two')))

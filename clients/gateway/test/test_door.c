@@ -155,9 +155,6 @@ static void test_mandate_file(void **state)
 
     (void)state;
     assert_int_equal(web_get_number(m, "until"), 1801353600000);
-    assert_ptr_equal(door_mandate_compatibility(m, /* in_society= */ false),
-                     &door_rules_0_2_inferred);
-    assert_ptr_equal(door_mandate_compatibility(m, /* in_society= */ true), &door_rules_default);
     assert_int_equal(web_get_number(m, "per_act"), 50000);
     json_decref(m);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {

@@ -14,9 +14,9 @@ class TwoHosts:
         self.wan = wan = stack.enter_context(Wan(os.environ['MK_WIRE'], 'ann bob', rtt_ms=0))
         self.does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
         wan.start('ann', PROGRAM, 'host', 'start', '--unsupervised', 'team')
-        self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
+        self.does('ann', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'team', '--name', 'ann', '--timeout', PATIENCE)
         self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
-        self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
+        self.does('bob', 'agent', 'join', '--no-offline', '--no-keep-tasks', 'bob.invite', '--yes', '--timeout', PATIENCE)
 
     def does(self, host, *words):
         ran = self.wan.run(host, PROGRAM, *words)

@@ -37,7 +37,7 @@ static const char *answers_name(struct door_call *c, const char *kind, const jso
         json_object_set_new(key, "worker", json_string(door_worker(c)));
     }
     web_dump(&text, key, JSON_SORT_KEYS);
-    mk_buf_put_u8(&text, (uint8_t)(c->raw | c->rules->stored_flag << 1));
+    mk_buf_put_u8(&text, c->raw);
     id = mk_hash(mk_buf_bytes(&text));
     mk_buf_done(&text);
     json_decref(key);

@@ -1,7 +1,6 @@
 /* artifact.c - attach and fetch, and the argument `attachments`.
  *
- * Entries are looked up, and the bytes travel as a file. With hosts of an earlier release, the map
- * `artifacts` is followed and the bytes travel in chunks. A fetch appends to a hidden file in
+ * Entries are looked up, and the bytes travel as a file.  A fetch appends to a hidden file in
  * HOME/inbox, which gets its name once the hash is right. The owner chose the artifact's name, so
  * the file takes only the extension from it. */
 #include "gateway/calls/lookups.h"
@@ -14,7 +13,6 @@
 #include <internal/cleanup.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
-#include <mosaik/refusal.h>
 #include <mosaik/values.h>
 
 #include <ctype.h>
@@ -28,15 +26,7 @@
 
 #define EXTENSION_MAX 8u
 
-enum stage {
-    STAGE_NEW,
-    STAGE_DECLARED,
-    STAGE_UPLOADING,
-    STAGE_BEGUN,
-    STAGE_ASKED,
-    STAGE_MOVING,
-    STAGE_FINISHED
-};
+enum stage { STAGE_NEW, STAGE_DECLARED, STAGE_UPLOADING, STAGE_FINISHED };
 
 struct artifact_state {
     enum stage stage;
@@ -138,7 +128,7 @@ static int artifact_find_in_all(struct door_call *c, struct door_artifact *io)
     return 0;
 }
 
-/* What an older gateway has attached is in chunks until a quorum has it as a file. */
+/* What was uploaded in chunks stays so until a quorum has it as a file. */
 static int artifact_find_pending(struct door_call *c, struct door_artifact *io)
 {
     struct door_surface *s = door_workspace(c->door, WORKSPACE_PENDING);
@@ -249,12 +239,6 @@ bool door_attachments_are_ids(struct door_call *c)
 
 /* --- attach ----------------------------------------------------------------------------------- */
 
-static void artifact_send(struct door_call *c, enum stage stage, struct workspace_command command)
-{
-    artifact_state(c)->stage = stage;
-    door_send(c, artifact_target(c->door)->component, &workspace_command_type, &command);
-}
-
 static struct mk_str artifact_fit_name(struct mk_str name)
 {
     while (name.n > WORKSPACE_NAME_MAX || !mk_utf8_valid(name.p, name.n)) {
@@ -264,16 +248,17 @@ static struct mk_str artifact_fit_name(struct mk_str name)
     return name;
 }
 
-/* Sends Declare or Begin. */
-static void artifact_open(struct door_call *c, enum stage stage, uint32_t tag)
+static void artifact_declare(struct door_call *c)
 {
-    const struct artifact_state *s = artifact_state(c);
+    struct artifact_state *s = artifact_state(c);
     const struct mk_str name =
         door_private_is_wanted(c) ? MK_STR(DOOR_FILE_PUBLIC_NAME) : web_str(s->name);
 
-    artifact_send(c, stage,
-                  (struct workspace_command){
-                      tag, .u.begin = {s->transfer->copy.artifact, s->transfer->bytes, name}});
+    s->stage = STAGE_DECLARED;
+    door_send(c, artifact_target(c->door)->component, &workspace_command_type,
+              &(struct workspace_command){
+                  workspace_command_Declare,
+                  .u.begin = {s->transfer->copy.artifact, s->transfer->bytes, name}});
 }
 
 static bool artifact_begin_act(struct door_call *c, const struct mk_id *id)
@@ -307,19 +292,17 @@ static void artifact_begin(struct door_call *c, struct door_surface *s)
     if (door_need_time_part(c, s, DOOR_HEAD) &&
         (was_staged || artifact_begin_act(c, &t->copy.artifact)) &&
         (!is_private || door_private_save_upload(c, &artifact_state(c)->upload)))
-        artifact_open(c, STAGE_DECLARED, workspace_command_Declare);
+        artifact_declare(c);
 }
 
 static void artifact_answer(struct door_call *c, const struct workspace_copy *copy,
                             const struct workspace_artifact *kept)
 {
-    const uint64_t minutes = door_minutes_until(artifact_target(c->door), kept->until_ms);
+    const uint64_t left_ms = mk_sub_sat(kept->until_ms, door_time_ms(artifact_target(c->door)));
 
-    c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&copy->artifact), "bytes",
-                          (json_int_t)kept->bytes, "hours_left", (json_int_t)((minutes + 30) / 60));
-    /* Released clients need a number there, and the workspace writes "never" as a century. */
-    if (minutes > (uint64_t)50 * 365 * 24 * 60)
-        json_object_set_new(c->result, "no_deadline", json_true());
+    c->result =
+        json_pack("{s:o,s:I,s:o}", "artifact", artifact_shown(&copy->artifact), "bytes",
+                  (json_int_t)kept->bytes, "hours_left", door_time_left(left_ms, COA_HOUR_MS));
 }
 
 /* Ends the call once that version or a later one has the copy whole, or no longer has it. */
@@ -378,44 +361,18 @@ static void artifact_upload(struct door_call *c, struct door_surface *s)
         artifact_await_whole(c, own->version);
 }
 
-bool door_workspace_lacks_command(const struct door_call *c)
-{
-    return c->status == MK_EREFUSED && mk_fault_is(&c->fault, MK_RULE_COMMAND);
-}
-
 static void artifact_send_file(struct door_call *c)
 {
-    const enum stage stage = artifact_state(c)->stage;
     struct door_surface *s = artifact_target(c->door);
-    struct door_transfer *t = artifact_state(c)->transfer;
-    uint64_t version;
 
     if (!artifact_needs_upload(c, s))
         return;
-    if (stage == STAGE_NEW) {
+    if (artifact_state(c)->stage == STAGE_NEW)
         artifact_begin(c, s);
-    } else if (stage == STAGE_DECLARED && door_workspace_lacks_command(c)) {
-        artifact_open(c, STAGE_BEGUN, workspace_command_Begin);
-    } else if (c->status != 0) {
+    else if (c->status != 0)
         door_fail_by(c, s->component, c->status, &c->fault);
-    } else if (stage == STAGE_DECLARED || stage == STAGE_UPLOADING) {
+    else
         artifact_upload(c, s);
-    } else if (stage == STAGE_BEGUN) {
-        artifact_state(c)->stage = STAGE_ASKED;
-        door_query(c, s->component, &workspace_query_type,
-                   &(struct workspace_query){workspace_query_Stored, .u.stored = t->copy});
-    } else if (stage == STAGE_FINISHED) {
-        if (door_workspace_shows(c, s, &version))
-            artifact_await_whole(c, version);
-    } else {
-        if (stage == STAGE_ASKED)
-            mk_buf_put(&t->stored, c->answer.p, c->answer.n);
-        artifact_state(c)->stage = STAGE_MOVING;
-        if (door_transfer_step(t))
-            artifact_send(c, STAGE_FINISHED,
-                          (struct workspace_command){workspace_command_Finish,
-                                                     .u.finish = {t->copy.artifact}});
-    }
 }
 
 static void artifact_stage(struct door_call *c)

@@ -38,8 +38,6 @@ struct door_artifact {
 /** Finds a whole copy of io->copy.artifact. MK_ENOTFOUND; MK_ESTALE: the call has failed or must
  * wait. */
 int door_artifact_find(struct door_call *c, struct door_artifact *io);
-/** Was the call's command refused because not all hosts are upgraded far enough to decode it? */
-bool door_workspace_lacks_command(const struct door_call *c);
 
 /** Removes the name of an erased artifact from the journal and the approvals. With `is_gone` it
  * also deletes the fetched file, unless that was edited, a staged copy, and the key of a private

@@ -41,10 +41,8 @@ void door_bid_extend(struct door *d)
     json_t *numbered = json_object_get(d->schema, "numbered_bid");
 
     for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
-        if (bid_terms(s) != NULL && bid_is_numbered(bid_terms(s))) {
+        if (bid_terms(s) != NULL && bid_is_numbered(bid_terms(s)))
             json_object_update_recursive(tool, numbered);
-            json_object_update_recursive(door_schema_of_0_2(d->schema, door_bid.name), numbered);
-        }
     }
 }
 

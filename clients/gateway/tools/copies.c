@@ -52,22 +52,17 @@ static void copies_follow(struct door *d, struct door_surface *s, bool retry)
 
 static void copies_follow_all(struct door_call *c, bool retry)
 {
-    static const struct {
-        unsigned surface, since;
-    } board[] = {{BOARD_TRACES, 0},    {BOARD_BACKLOG, 1},        {BOARD_FINISHED, 1},
-                 {BOARD_TALLIES, 1},   {BOARD_DETAILS, 3},        {BOARD_TEXTS, 3},
-                 {BOARD_TIMELINE, 3},  {BOARD_ADMINS, 3},         {BOARD_SEGMENTS, 5},
-                 {BOARD_INDEX, 5},     {BOARD_SOURCES, 5},        {BOARD_CHILDREN, 5},
-                 {BOARD_TRANSFERS, 5}, {BOARD_ARCHIVE_TALLIES, 5}};
+    static const unsigned board[] = {
+        BOARD_TRACES,  BOARD_BACKLOG,  BOARD_FINISHED,  BOARD_TALLIES,        BOARD_DETAILS,
+        BOARD_TEXTS,   BOARD_TIMELINE, BOARD_ADMINS,    BOARD_SEGMENTS,       BOARD_INDEX,
+        BOARD_SOURCES, BOARD_CHILDREN, BOARD_TRANSFERS, BOARD_ARCHIVE_TALLIES};
     static const unsigned workspace[] = {WORKSPACE_HOLDS, WORKSPACE_LAPSES, WORKSPACE_MAIL,
                                          WORKSPACE_ARTIFACTS};
     struct door *d = c->door;
     const struct door_board v = {c, door_board_traces(d)};
 
-    for (size_t i = 0; v.traces != NULL && i < MK_COUNT(board); i++) {
-        if (board[i].since <= door_board_last_revision(d))
-            copies_follow(d, door_board_surface(&v, board[i].surface), retry);
-    }
+    for (size_t i = 0; v.traces != NULL && i < MK_COUNT(board); i++)
+        copies_follow(d, door_board_surface(&v, board[i]), retry);
     for (size_t i = 0; i < MK_COUNT(workspace); i++)
         copies_follow(d, door_workspace(d, workspace[i]), retry);
     copies_follow(d, door_repository_holds(c, &(bool){false}), retry);

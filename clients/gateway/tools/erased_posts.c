@@ -16,7 +16,7 @@
 #include "gateway/tools/tasks/redact.h"
 
 #define POSTS_FIRST_MS 1000u  /* so that it does not compete with the first call */
-#define POSTS_RETRY_MS 30000u /* hosts of 0.4.0 and earlier have no such surface */
+#define POSTS_RETRY_MS 30000u /* after a refusal */
 #define POSTS_RESEND_MS 2000u
 #define POSTS_SETTLE_MS 1000u /* until no call can still store an answer from before an erasure */
 #define POSTS_POSITION "erased-posts"

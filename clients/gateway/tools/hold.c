@@ -5,7 +5,6 @@
 #include "gateway/calls/connection.h"
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/tools/hook_warning.h"
 #include "gateway/tools/table.h"
@@ -111,7 +110,7 @@ static bool hold_next_unlisted(const struct door_call *c, const struct door_surf
     return false;
 }
 
-/* `holds` comes first, since its order depends only on the names, and released answers have it. */
+/* `holds` comes first, since its order depends only on the names. */
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io)
 {
     const struct door_surface *placed = door_workspace(c->door, WORKSPACE_REPOSITORY_HOLDS);
@@ -122,10 +121,7 @@ bool door_holds_next(const struct door_call *c, const struct door_surface *s, st
 
     if (found) {
         io->record = door_reservation_record(c->door, io->name, &io->hold);
-        io->is_listed = door_reservation_is_listed(c, io->name, &io->hold);
-        io->is_own = io->record != NULL
-                         ? mk_str_is(web_str(door_record_worker(io->record)), door_worker(c))
-                         : io->is_listed;
+        io->is_own = door_reservation_is_own(c, io->name, &io->hold);
     }
     return found;
 }
@@ -135,7 +131,7 @@ json_t *door_holds_of(struct door_call *c, const struct door_surface *holds)
     json_t *rows = json_array();
 
     for (struct door_held h = {0}; door_holds_next(c, holds, &h);) {
-        if (h.is_listed && h.hold.until_ms > door_time_ms(holds))
+        if (h.is_own && h.hold.until_ms > door_time_ms(holds))
             json_array_append_new(
                 rows, json_pack("{s:s%,s:I,s:I}", "name", h.name.p, h.name.n, "minutes_left",
                                 (json_int_t)door_minutes_until(holds, h.hold.until_ms), "fence",
@@ -181,9 +177,7 @@ struct hold_conflict {
 
 /* Of the holds in the way, the one that ends last. A local one comes first. */
 static bool hold_find_conflict(struct door_call *c, const struct door_surface *s,
-                               struct workspace_names names,
-                               bool (*overlap)(struct mk_str, struct mk_str),
-                               struct hold_conflict *ret)
+                               struct workspace_names names, struct hold_conflict *ret)
 {
     *ret = (struct hold_conflict){0};
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
@@ -193,11 +187,12 @@ static bool hold_find_conflict(struct door_call *c, const struct door_surface *s
             continue;
         for (size_t i = 0; i < names.n; i++) {
             const struct mk_str wanted = door_name_composed(&c->arena, names.v[i]);
-            const bool as_written = overlap(names.v[i], h.name);
+            const bool as_written = workspace_names_conflict(names.v[i], h.name);
             const bool is_local = h.record != NULL || !as_written;
 
-            if (!as_written && ((mk_str_eq(wanted, names.v[i]) && mk_str_eq(composed, h.name)) ||
-                                h.hold.until_ms <= door_time_ms(s) || !overlap(wanted, composed)))
+            if (!as_written &&
+                ((mk_str_eq(wanted, names.v[i]) && mk_str_eq(composed, h.name)) ||
+                 h.hold.until_ms <= door_time_ms(s) || !workspace_names_conflict(wanted, composed)))
                 continue;
             if ((is_local == ret->is_local ? h.hold.until_ms > ret->with.hold.until_ms
                                            : is_local) &&
@@ -215,13 +210,10 @@ static const char *hold_advice(struct door_call *c, const struct door_held *by)
         return "Your client has reserved it without `worktree`. If that was you, take your task "
                "again with `worktree`, which moves its files; or first release it without "
                "`worktree`.";
-    if (by->is_listed)
-        return "Your agent has reserved it from another directory, perhaps for another job. If "
+    if (by->record != NULL)
+        return "Another worker of your agent has reserved it. If "
                "these are steps of one job, give them all the same --worker. Otherwise a new call "
                "with wait_s waits until it is free.";
-    if (door_site_tag(c).n > 0 && door_repository_holds(c, &(bool){false}) == NULL)
-        return "Do not edit it yet. The holder may be in another repository, but the hosts can "
-               "tell only once all are upgraded. A new call with wait_s waits until it is free.";
     return "Do not edit it yet. A new call with wait_s waits until it is free; or do other work, "
            "or write to the holder.";
 }
@@ -232,14 +224,12 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
     const struct mk_head *head = mk_archive_head(door_present(s));
     const uint64_t minutes = mk_max(1, door_minutes_until(s, by->hold.until_ms));
     json_t *holder = door_name_of(c->door, &by->hold.holder);
-    const char *label = web_str(door_record_worker(by->record)).p;
     json_t *name = json_stringn(by->name.p, by->name.n);
 
     door_act_settle(c);
     door_fail(c, "stale",
-              "names: %s%s%s holds what overlaps %.*s for %" PRIu64 " min more; you got none",
-              json_string_value(holder), label[0] != '\0' ? "/" : "", label, (int)wanted.n,
-              wanted.p, minutes);
+              "names: `held_by` holds what overlaps %.*s for %" PRIu64 " min more; you got none",
+              (int)wanted.n, wanted.p, minutes);
     door_advise(c, hold_advice(c, by));
     json_object_update_new(json_object_get(c->result, "error"),
                            json_pack("{s:o,s:I,s:I,s:o,s:o}", "held_by", holder, "minutes_left",
@@ -286,9 +276,7 @@ static bool hold_names_have(struct workspace_names names, struct mk_str name)
     return false;
 }
 
-/* It must not end what another worker has, or what this one has in another repository. Programs
- * without workers reserve in one place and release in another, so for them the exact name counts.
- */
+/* It must not end what another worker has, or what this one has in another repository.  */
 static void hold_release(struct door_call *c, struct door_surface *s, struct workspace_names names)
 {
     struct door_held *own = mk_arena_take(&c->arena, WORKSPACE_NAMES_MAX * sizeof *own);
@@ -301,7 +289,8 @@ static void hold_release(struct door_call *c, struct door_surface *s, struct wor
         if (!mk_peer_eq(&h.hold.holder, &c->door->key.peer) ||
             (!all && !hold_names_have(names, h.name)))
             continue;
-        if ((!h.is_own && (all || !door_scope_may_end(c, web_str(door_record_worker(h.record))))) ||
+        if ((!h.is_own &&
+             (all || !door_may_end_work_of(c, web_str(door_record_worker(h.record))))) ||
             (!all && h.is_elsewhere && door_site_tag(c).n > 0))
             spares = true;
         else if (n++ < WORKSPACE_NAMES_MAX)
@@ -318,19 +307,11 @@ static void hold_release(struct door_call *c, struct door_surface *s, struct wor
         hold_conclude(c, s, names, /* takes= */ false);
 }
 
-/* A program's reservation may guard other work that runs beside its task, so it outlasts that. So
- * may one for a stated time, such as for the merge after the task. */
-static bool hold_ends_with_task(struct door_call *c)
-{
-    const struct door_worker_rules *rules = door_scope_rules(c);
-
-    return !c->raw && door_worker_has_claim(c) &&
-           (rules->ends_all_holds || (rules->ends_untimed_holds && hold_state(c)->untimed));
-}
-
 static json_t *hold_note(struct door_call *c, struct workspace_take take)
 {
-    const bool for_task = hold_ends_with_task(c);
+    /* A program's reservation may guard other work that runs beside its task, so it outlasts that.
+     */
+    const bool for_task = !c->raw && door_worker_has_claim(c);
     json_t *names = json_array();
 
     for (size_t i = 0; i < take.names.n; i++)
@@ -528,10 +509,7 @@ static void hold_step(struct door_call *c)
             hold_revoke(c, s, names);
         return;
     }
-    /* A workspace before revision 2 refuses more names. */
-    taken =
-        hold_find_conflict(c, s, names, workspace_names_conflict, &conflict) ||
-        (c->sent && !waits && hold_find_conflict(c, s, names, workspace_names_overlap, &conflict));
+    taken = hold_find_conflict(c, s, names, &conflict);
     if (taken && waits && (conflict.is_local || conflict.with.hold.until_ms > door_time_ms(s)))
         return;
     if (taken && !waits && (c->sent || conflict.is_local)) {

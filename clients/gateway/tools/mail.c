@@ -4,14 +4,13 @@
  * the workspace takes them once. The reader checks signature and repetition itself, so not even a
  * whole committee can put words into an author's mouth.
  *
- * Released readers cannot decode a further field. So a worker is named by a citation of a surface
+ * An act's layout is fixed. So a worker is named by a citation of a surface
  * that does not exist, which they skip: its `clock` is the role, and its `commit` the label.
- * That would change a message that released programs can send too. Such a message names its sender
+ * That would change a message that any program can send too. Such a message names its sender
  * only in a new thread's id, which is arbitrary. */
 #include "gateway/calls/member.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/private.h"
@@ -201,7 +200,7 @@ static bool mail_is_for_other_worker(struct door_call *c, const struct voice_act
 {
     const struct mk_str label = door_mail_worker(act, DOOR_MAIL_TO);
 
-    return label.n > 0 && !door_scope_includes(c, label) &&
+    return label.n > 0 && !door_is_own_worker(c, label) &&
            door_worker_is_known(c->door, mk_arena_str(&c->arena, label).p);
 }
 

@@ -167,7 +167,7 @@ size_t door_news_count(struct door_call *c)
 static bool news_is_wanted(const struct door_call *c)
 {
     return c->request != NULL && (c->request->for_model || c->request->from_shell) &&
-           c->tool != NULL && !c->rules->omits_news && c->door->member != NULL &&
+           c->tool != NULL && c->door->member != NULL &&
            web_has(json_object_get(c->door->schema, "tools"), c->tool->name);
 }
 

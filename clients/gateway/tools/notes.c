@@ -101,8 +101,7 @@ void door_notes_history(struct door_call *c, struct door_surface *s)
     if (!c->queried)
         door_query(c, s->component, &mk_authored_query_type, &q);
     else if (c->status == MK_EREFUSED && !mk_is_acl_refusal(c->status, &c->fault))
-        door_fail(c, "refused",
-                  "history: notes have one only in a society whose hosts are all newer than 0.3.0");
+        door_fail(c, "refused", "history: only a society's notes have one; leave it out");
     else if (c->status != 0)
         door_fail_by(c, s->component, c->status, &c->fault);
     else

@@ -1,6 +1,6 @@
 /* offline.c - which calls get the copy's answer while the hosts are away (offline.h).
  *
- * A released program must not take old data for current. So the copy's answer is a success only for
+ * A program must not take old data for current. So the copy's answer is a success only for
  * a caller that has asked for it: by the mandate, as the owner's page, or with `extra.copy`. Any
  * other gets it inside its error. */
 #include "gateway/tools/offline.h"
@@ -195,7 +195,7 @@ static void offline_conclude(struct offline_read *r, bool allowed)
 
 /* --- the three ways in which a step ends ------------------------------------------------------ */
 
-/* A success from memory while the hosts are away. Without the opt-in it stays as it was released.
+/* A success from memory while the hosts are away. Without the opt-in it is left as it is.
  */
 static void offline_mark_success(struct offline_read *r, bool has_items)
 {

@@ -177,7 +177,10 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
         json_object_set_new(row, "question", json_object());
     if (board_kept_until(card->tags) > v->copy.now_ms)
         web_set_number(row, "kept_until_ms", board_kept_until(card->tags));
-    web_set_number(row, "until_ms", card->until_ms);
+    json_object_set_new(row, "until_ms",
+                        json_is_null(json_object_get(row, "minutes_left"))
+                            ? json_null()
+                            : json_integer((json_int_t)card->until_ms));
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
     return row;
 }

@@ -42,9 +42,8 @@ static json_t *task_proof(const struct door_board *v, const struct board_card *c
         certificate = mk_answer_certificate(&proof);
         arguments = json_pack("{s:o}", "ref", ref);
     } else {
-        s = door_board_need(v, !v->revised                           ? BOARD_TASKS
-                               : card->stage.tag == board_stage_Done ? BOARD_FINISHED
-                                                                     : BOARD_BACKLOG);
+        s = door_board_need(v,
+                            card->stage.tag == board_stage_Done ? BOARD_FINISHED : BOARD_BACKLOG);
         if (s == NULL)
             return NULL;
         certificate = mk_archive_status(s->archive)->newest;
@@ -174,34 +173,30 @@ membership_role_d door_page_role(struct door *d)
     return x != NULL ? membership_list_role(l, x) : membership_role_Member;
 }
 
-/* What revision 3 adds. The permissions only choose the buttons; the board enforces its own. */
+/* The permissions only choose the buttons; the board enforces its own. */
 static bool task_put_details(struct door_board *v, json_t *io, const struct board_card *card,
                              const struct door_surface *artifacts)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     const struct mk_peer *me = &v->call->door->key.peer;
     const membership_role_d role = door_page_role(v->call->door);
-    bool is_admin = false;
+    const struct door_surface *admins = door_board_need(v, BOARD_ADMINS);
+    struct mk_bytes unused;
+    bool is_admin;
     bool may = mk_peer_eq(&card->author, me) ||
                (mk_peer_eq(board_reviewer_of(card, &detail), me) && !board_is_worker(card, me));
 
-    if (v->has_details) {
-        const struct door_surface *admins = door_board_need(v, BOARD_ADMINS);
-        struct mk_bytes unused;
-
-        if (admins == NULL ||
-            json_object_set_new(io, "history", task_history(v, artifacts, &detail)) != 0)
-            return false;
-        is_admin = mk_archive_get(door_present(admins), MK_BYTES(me, sizeof *me), &unused) == 0;
-    }
-    json_object_update_new(
-        io, json_pack("{s:b,s:b}", "erasable", v->has_archive, "may_erase_all", is_admin));
+    if (admins == NULL ||
+        json_object_set_new(io, "history", task_history(v, artifacts, &detail)) != 0)
+        return false;
+    is_admin = mk_archive_get(door_present(admins), MK_BYTES(me, sizeof *me), &unused) == 0;
+    json_object_set_new(io, "may_erase_all", json_boolean(is_admin));
     may = (may || is_admin) && role != membership_role_Reader;
     json_object_set_new(io, "may_triage", json_boolean(role == membership_role_Editor));
     json_object_update_new(
         io, json_pack(
                 "{s:I,s:b,s:b,s:b,s:o?}", "version", (json_int_t)detail.version, "may_review", may,
-                "may_edit", may && v->has_details, "outdated",
+                "may_edit", may, "outdated",
                 detail.worked_version > 0 && detail.text_version > detail.worked_version, "source",
                 detail.source.some ? web_json_of(&board_source_type, &detail.source.v) : NULL));
     json_object_update_new(json_object_get(io, "source"), door_task_source_fields(v, &detail));
@@ -236,7 +231,7 @@ static void task_step(struct door_call *c)
     json_object_update_new(
         task, json_pack("{s:o*,s:b,s:o,s:o,s:o*,s:o,s:o*}", "text",
                         texts.body.some ? door_body(texts.body.v) : NULL, "uncertified",
-                        texts.uncertified || web_has(task, "stated_by"), "attachments",
+                        web_has(task, "stated_by"), "attachments",
                         door_page_files_of(artifacts, card->attachments.v, card->attachments.n),
                         "dependents", task_dependents(&v, card), "result",
                         texts.result.some ? door_body(texts.result.v) : NULL, "result_attachments",

@@ -114,8 +114,6 @@ static json_t *read_word(struct door_legend *l, const char *hex,
 
     if (mk_str_skip(&task, DOOR_LEGEND_TASK))
         return read_task(n, task);
-    if (n->call->rules->shows_ids) /* ids and pointers stay */
-        return NULL;
     if (s == NULL)
         return p == NULL ? read_name(n, hex) : NULL;
     if (mk_surface_keyed(s->spec.kind))
@@ -237,7 +235,7 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
     first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
     json_object_set_new(c->result, "more", json_boolean(first <= held->last));
     c->lost = from_start && web_has(c->result, "items") ? mk_sub_sat(held->first, 1) : 0;
-    if (c->raw && c->lost > 0) /* released verifiers refuse a further key in any other page */
+    if (c->raw && c->lost > 0) /* verifiers refuse a further key in any other page */
         web_set_number(c->result, "lost", c->lost);
 }
 

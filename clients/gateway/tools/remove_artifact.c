@@ -29,7 +29,6 @@ struct removal_state {
     bool begun;
     bool had_own;  /* the copy of the agent's own key was there before the Drop */
     size_t before; /* otherwise, how many copies there were */
-    bool hosts_are_old;
 };
 DOOR_CALL_STATE(removal_state, NULL)
 
@@ -125,8 +124,7 @@ static bool removal_await_drop(struct door_call *c, struct removal *ret)
     if (!door_workspace_shows(c, removal_target(c), &version))
         return false;
     *ret = (struct removal){true};
-    if (s->had_own && c->raw && c->tool == &door_detach &&
-        !json_is_true(json_object_get(c->arguments, "explain"))) /* a program reads no note */
+    if (s->had_own && c->raw) /* a program reads no note */
         return true;
     if (!removal_count(c, &after))
         return false;
@@ -202,21 +200,6 @@ const struct door_tool door_detach = {"detach", removal_detach};
 
 /* --- artifact_erase --------------------------------------------------------------------------- */
 
-static void removal_erase_on_old_hosts(struct door_call *c)
-{
-    const struct removal *total = &removal_state(c)->total;
-    struct removal r;
-
-    if (removal_state(c)->stage != REMOVAL_DROPS)
-        removal_begin_drop(c);
-    else if (removal_await_drop(c, &r) && removal_was_last(c, r))
-        c->result = json_pack(
-            "{s:i,s:i,s:s}", "erased", total->removed, "denied", total->others_remain, "gap",
-            total->removed ? "it was removed, but the hosts' logs and members' inboxes keep their "
-                             "copies, since not all hosts are newer than 0.5.0"
-                           : "only its owner can remove it, until all hosts are newer than 0.5.0");
-}
-
 /* The journal has the file's name under the given id, which the hosts may never have seen. */
 static void removal_end_erasure(struct door_call *c)
 {
@@ -237,11 +220,8 @@ static void removal_erase(struct door_call *c)
     struct removal_state *s = removal_state(c);
     struct workspace_artifact_erased record = {0};
 
-    s->hosts_are_old |= door_workspace_lacks_command(c);
     if (!c->raw || removal_target(c) == NULL) {
         door_fail(c, "not_found", "the coalition has no attachments");
-    } else if (s->hosts_are_old) {
-        removal_erase_on_old_hosts(c);
     } else if (s->stage == REMOVAL_NEW) {
         if (removal_begin(c) && door_need_current_part(c, removal_target(c), DOOR_HEAD))
             removal_send(c, REMOVAL_ERASES);

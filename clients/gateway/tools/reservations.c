@@ -3,7 +3,6 @@
 
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/tools/table.h"
 
@@ -16,8 +15,7 @@
 
 #define INDEX_SPARE 4096u                                        /* entries of expired records */
 #define RESERVATIONS_NAMES_MAX ((size_t)4 * WORKSPACE_HOLDS_MAX) /* on a page */
-#define RESERVATIONS_PATIENCE_MS 1500u
-/* Until hosts that lack `repository_holds` are asked again. */
+/* Until hosts that have refused `repository_holds` are asked again. */
 #define RESERVATIONS_RETRY_NS (60 * MK_S)
 #define RESERVATIONS_EXPANSION 4u /* characters that one decomposes into, at most */
 
@@ -90,12 +88,12 @@ json_t *door_reservation_record(struct door *d, struct mk_str name,
     return json_object_get(reservations_index(d), reservations_key(name, hold->until_ms).text);
 }
 
-bool door_reservation_is_listed(const struct door_call *c, struct mk_str name,
-                                const struct workspace_hold *hold)
+bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
+                             const struct workspace_hold *hold)
 {
     const json_t *record = door_reservation_record(c->door, name, hold);
 
-    return record != NULL ? door_scope_includes(c, web_str(door_record_worker(record)))
+    return record != NULL ? door_is_own_worker(c, web_str(door_record_worker(record)))
                           : mk_peer_eq(&hold->holder, &c->door->key.peer);
 }
 
@@ -105,31 +103,26 @@ bool door_reservations_any_for_task(const struct door_call *c)
                    reservations_key(mk_str_of(door_worker(c)), 0).text);
 }
 
-/* Older hosts give no answer while one of them is down. So it is waited for only for a while after
- * `holds` has come. */
 struct door_surface *door_repository_holds(struct door_call *c, bool *io_coming)
 {
     struct door *d = c->door;
     struct door_surface *s = door_workspace(d, WORKSPACE_REPOSITORY_HOLDS);
-    uint64_t *since_ns = &d->workers.repository_holds_ns, left_ms;
+    uint64_t *since_ns = &d->workers.repository_holds_ns;
     bool coming = false;
 
     if (s == NULL)
         return NULL;
     if (c->offline)
         return door_peek(d, s, &coming) != NULL ? s : NULL;
-    if (*since_ns == 0 || !door_has_part(door_workspace(d, WORKSPACE_HOLDS), DOOR_WHOLE))
+    if (*since_ns == 0)
         *since_ns = mk_now(d->loop);
     if (s->archive != NULL && mk_archive_status(s->archive)->error != 0 &&
         mk_now(d->loop) - *since_ns > RESERVATIONS_RETRY_NS) {
         door_unfollow(s);
         *since_ns = mk_now(d->loop);
     }
-    if (door_peek(d, s, &coming) != NULL)
-        return mk_archive_status(s->archive)->error == 0 ? s : NULL;
-    left_ms = mk_sub_sat(RESERVATIONS_PATIENCE_MS, (mk_now(d->loop) - *since_ns) / MK_MS);
-    *io_coming |= coming && door_before(c, c->elapsed_ms + left_ms);
-    return NULL;
+    return door_peek(d, s, io_coming) != NULL && mk_archive_status(s->archive)->error == 0 ? s
+                                                                                           : NULL;
 }
 
 bool door_reservations_are_current(struct door_call *c)

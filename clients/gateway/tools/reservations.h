@@ -10,13 +10,13 @@
 /** Call it when the record {worker, names, until_ms, for_task?, renews?, before_ms?} of a `hold` is
  * new or changed. `before_ms` is the end that its last renewal replaces. */
 void door_reservations_note(struct door *d, json_t *record);
-/** That record of a reservation; lent until the next note. NULL: it is another key's, or was made
- * by an earlier release and so belongs to all workers. */
+/** That record of a reservation; lent until the next note. NULL: it is another key's, or has no
+ * record and so belongs to all workers. */
 json_t *door_reservation_record(struct door *d, struct mk_str name,
                                 const struct workspace_hold *hold);
-/** Is it shown to the call as its own? Scripts see each other's (calls/scope.h). */
-bool door_reservation_is_listed(const struct door_call *c, struct mk_str name,
-                                const struct workspace_hold *hold);
+/** Is it that of the call's worker? */
+bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
+                             const struct workspace_hold *hold);
 /** May the call's worker have a reservation that it made during a task? */
 bool door_reservations_any_for_task(const struct door_call *c);
 
@@ -25,7 +25,7 @@ bool door_reservations_any_for_task(const struct door_call *c);
 bool door_reservations_renew(struct door_call *c, uint64_t least_ms, uint64_t until_ms);
 
 /** Follows the map `repository_holds`, whose copy door_holds_next() uses. NULL: that is not here.
- * *io_coming is then set, unless the hosts seem to be too old for it. */
+ * *io_coming is then set, unless it is known that it will not come. */
 struct door_surface *door_repository_holds(struct door_call *c, bool *io_coming);
 /** The call's repository; lent from a. */
 struct workspace_repository door_reservations_repository(const struct door_call *c,

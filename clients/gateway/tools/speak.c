@@ -9,7 +9,6 @@
 #include "agent/agent.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/staged.h"
 #include "gateway/tools/table.h"
@@ -346,7 +345,7 @@ static void speak_name_workers(struct door_call *c, struct voice_act *io)
 {
     const struct mk_str to = speak_address(c).worker;
     const struct mk_str from =
-        strcmp(door_worker(c), DOOR_OWNER_WORKER) != 0 ? door_scope_lasting_label(c) : MK_STR("");
+        strcmp(door_worker(c), DOOR_OWNER_WORKER) != 0 ? mk_str_of(door_worker(c)) : MK_STR("");
 
     if (!web_has(c->record != NULL ? c->record : speak_state(c)->note, "letter") ||
         voice_check(VOICE_ACTS, io, NULL) != 0)

@@ -26,11 +26,10 @@ void door_transfer_free(struct door_transfer *t)
     mk_file_upload_cancel(&t->file.upload);
     mk_file_fetch_cancel(&t->file.fetch);
     mk_buf_done(&t->data);
-    mk_buf_done(&t->stored);
     mk_free(t);
 }
 
-/* --- in chunks -------------------------------------------------------------------------------- */
+/* --- a download in chunks --------------------------------------------------------------------- */
 
 static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                              const struct mk_fault *fault)
@@ -41,7 +40,7 @@ static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outc
     k->flying = false;
     k->status = mk_fault_from(&k->fault, status, fault, "%s",
                               fault != NULL ? fault->text : mk_strerror(status));
-    if (outcome != NULL && !k->of->up)
+    if (outcome != NULL)
         mk_buf_put(&k->data, outcome->answer.p, outcome->answer.n);
     mk_later(c->door->loop, &c->task);
 }
@@ -50,17 +49,10 @@ static int transfer_send(struct door_transfer *t, struct mk_exec *x, uint32_t in
 {
     const uint32_t timeout_ms = STALL_TIMEOUTS * t->call->door->timeout_ms;
     const struct workspace_query query = {workspace_query_Chunk, .u.chunk = {t->copy, index}};
-    struct workspace_command put = {workspace_command_Put, .u.put = {t->copy.artifact, index}};
 
-    if (!t->up)
-        return mk_query(t->workspace->bond, x,
-                        mk_encode_in(&t->call->arena, &workspace_query_type, &query),
-                        MK_READ_LINEAR, timeout_ms);
-    put.u.put.data = MK_BYTES(t->data.p + (size_t)index * WORKSPACE_CHUNK,
-                              workspace_chunk_bytes(t->bytes, index));
-    /* Finish checks them all, so no chunk waits for a certificate. */
-    return mk_execute_value(t->workspace->bond, x, &workspace_command_type, &put, MK_STEP_COMMITTED,
-                            timeout_ms);
+    return mk_query(t->workspace->bond, x,
+                    mk_encode_in(&t->call->arena, &workspace_query_type, &query), MK_READ_LINEAR,
+                    timeout_ms);
 }
 
 static void transfer_ask(struct door_transfer *t, uint32_t index)
@@ -72,8 +64,6 @@ static void transfer_ask(struct door_transfer *t, uint32_t index)
     k->of = t;
     k->exec.cb = transfer_arrived;
     k->status = 0;
-    if (index < t->stored.n && t->stored.p[index] != 0)
-        return;
     k->flying = true;
     rv = transfer_send(t, &k->exec, index);
     if (rv != 0)
@@ -95,7 +85,7 @@ static bool transfer_step_chunks(struct door_transfer *t)
         c->status = k->status;
         if (k->status != 0)
             return door_fail_by(c, t->workspace, k->status, &k->fault);
-        if (!t->up && k->data.n != workspace_chunk_bytes(t->bytes, t->done))
+        if (k->data.n != workspace_chunk_bytes(t->bytes, t->done))
             return door_fail(c, "unreachable", "a member sent a chunk of the wrong size");
         mk_buf_put(&t->data, k->data.p, k->data.n);
     }

@@ -1,4 +1,4 @@
-/* transfer.h - one artifact on its way: as a file, or in chunks, several at a time.
+/* transfer.h - one artifact on its way: as a file, or down in chunks, several at a time.
  *
  * A transfer belongs to a call and ends with it. What has arrived stays where it is, in the
  * workspace or in a file, so the next call goes on from there. */
@@ -16,8 +16,7 @@ struct door_transfer {
     struct door_component *workspace;
     struct workspace_copy copy;
     uint32_t bytes;
-    struct mk_buf data;   /* up: all of it. Down: what has come, in order */
-    struct mk_buf stored; /* up: the answer to Stored */
+    struct mk_buf data; /* up: all of it. Down: what has come, in order */
     bool up;
     size_t saved; /* down: the caller has saved so much of data. It is lowered if a host has lied */
 

@@ -37,8 +37,7 @@ struct source {
 
 static json_t *wait_load(const struct door_call *c)
 {
-    return c->worker_named ? door_cursors_load(c->door->loop, c->door->home.path, door_worker(c))
-                           : door_worker_load_cursors(c->door, door_worker(c));
+    return door_cursors_load(c->door->loop, c->door->home.path, door_worker(c));
 }
 
 /* Until the items after the cursor are here, the source counts as not reached. */
@@ -113,8 +112,6 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
     door_approvals_delivered(c->door, rows);
     door_queue_news_delivered(c->door, rows);
     door_key_changes_delivered(c, rows);
-    if (moved && !c->worker_named)
-        door_worker_cursors_moved(c->door, door_worker(c));
     if (moved)
         door_news_delivered(c, rows);
     return true;
@@ -127,7 +124,7 @@ static json_t *wait_lapse_row(struct door_call *c, const struct door_surface *s,
     struct workspace_lapse lapse;
 
     if (!door_decode(&lapse, s, &workspace_surfaces[WORKSPACE_LAPSES], index, &c->arena) ||
-        !door_reservation_is_listed(c, lapse.name, &lapse.hold))
+        !door_reservation_is_own(c, lapse.name, &lapse.hold))
         return NULL;
     return json_pack("{s:s,s:s%,s:I,s:o}", "news", "hold_lost", "name", lapse.name.p, lapse.name.n,
                      "fence", (json_int_t)lapse.hold.fence, "ref", door_ref_at(s, index));

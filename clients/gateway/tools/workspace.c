@@ -4,6 +4,7 @@
 #include <mosaik/values.h>
 
 #define PATIENCE_MS 2000u
+#define NEVER_MS ((uint64_t)50 * 365 * COA_DAY_MS)
 
 struct door_surface *door_workspace(const struct door *d, unsigned surface)
 {
@@ -52,6 +53,11 @@ void door_act_settle(struct door_call *c)
 bool door_patience_ended(struct door_call *c)
 {
     return c->hosts_away || !door_before(c, mk_min(PATIENCE_MS, c->door->timeout_ms / 2));
+}
+
+json_t *door_time_left(uint64_t ms, uint64_t unit_ms)
+{
+    return ms > NEVER_MS ? json_null() : json_integer((json_int_t)((ms + unit_ms / 2) / unit_ms));
 }
 
 uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms)

@@ -35,6 +35,9 @@ bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t 
 void door_act_settle(struct door_call *c);
 /** Has the call waited long enough for a source that it can do without? */
 bool door_patience_ended(struct door_call *c);
+/** A time in whole units, rounded, or null for the century that services store for "never"; given.
+ */
+json_t *door_time_left(uint64_t ms, uint64_t unit_ms);
 /** Whole minutes from the time of that surface's committee until then, rounded. */
 uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms);
 
@@ -45,7 +48,6 @@ struct door_held {
     struct mk_str name;
     struct workspace_hold hold;
     bool is_own;                                /* of the call's worker */
-    bool is_listed;                             /* door_reservation_is_listed() */
     const json_t *record;                       /* door_reservation_record() */
     char repository[WORKSPACE_PROJECT_MAX + 1]; /* its name or first commit; "" if it is unknown */
     bool is_elsewhere;                          /* that is certain not to be the call's */

@@ -3,7 +3,6 @@
 
 #include "gateway/calls/connection.h"
 #include "gateway/calls/moves.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/directory/commit_hook.h"
 #include "gateway/tools/workspace.h"
@@ -101,7 +100,7 @@ static const char *worktrees_sharing_advice(const struct door_call *c)
 {
     const struct door_connection *k = door_site_connection(c);
 
-    if (k == NULL || k->id == 0 || c->worker_named || !door_scope_rules(c)->separates_worktrees)
+    if (k == NULL || k->id == 0 || c->worker_named)
         return NULL;
     if (c->worker[0] == '\0')
         return "Your worktree is unknown, so your owner's other windows can get the same tasks and "

@@ -79,7 +79,7 @@ def every_client(team):
         assert 'Nothing to change' in owner.setup(client, agent='./alice/') and owner.files() == one
         owner.setup(client, agent=ODD)
         words = command_of(servers(owner, client)['coalition-2'])
-        assert [words[1], *words[-2:]] == ['mcp', '--home', str(team.folder / ODD)], words
+        assert [words[1], *words[-3:]] == ['mcp', '--home', str(team.folder / ODD), '--brief'], words
         answer = greets(owner, words)
         assert 'serverInfo' in answer, answer
         owner.setup(client, '--undo', agent=ODD)
@@ -294,10 +294,10 @@ def on_terminal(*words, **how):
 
 
 def join_proposes_offline(team):
-    """`agent join` turns offline work on after its one question or with the flag, but never because the inviter says so"""
+    """`agent join` turns offline work on, with or without a terminal, unless a flag declines it; the inviter has no say"""
     plain, pushy = '# Mine.\n\n# About folders.\nfolders = []\n', '"off\\u006cine"=true # please\n'
     for name, proposed, options, expected in (('o1', plain, [], True), ('o2', plain, ['--no-offline'], None),
-                                              ('o3', plain, ['--yes'], None), ('o4', pushy, ['--yes'], False),
+                                              ('o3', plain, ['--yes'], True), ('o4', pushy, ['--yes', '--no-offline'], False),
                                               ('o5', '[may]\nsay = "1/h"\n', ['--yes', '--offline'], True)):
         (team.folder / 'proposed.toml').write_text(proposed)
         said = on_terminal('agent', 'join', team.invite(name, '--mandate', 'proposed.toml'), *options, '--timeout', PATIENCE,
@@ -305,14 +305,16 @@ def join_proposes_offline(team):
         assert load(team.folder / name / 'mandate.toml').get('offline') is expected and ('Offline: ' in said) == bool(expected), said
     assert [line.split('  #')[0] for line in (team.folder / 'o1/mandate.toml').read_text().splitlines()] == [
         '# Mine.', '', 'keep_tasks = true', 'offline = true', '# About folders.', 'folders = []']
-    team.does('agent', 'join', 'o1', '--name', 'o6', '--timeout', PATIENCE)
+    team.does('agent', 'join', team.invite('o7', '--mandate', 'proposed.toml'), '--yes', '--timeout', PATIENCE)
+    assert (team.folder / 'o7/mandate.toml').read_text() == (team.folder / 'o5/mandate.toml').read_text()
+    team.does('agent', 'join', 'o1', '--name', 'o6', '--no-offline', '--timeout', PATIENCE)
     assert not load(team.folder / 'o6/mandate.toml')['offline']
     team.does('agent', 'join', 'o1', '--name', 'o6', '--offline', '--timeout', PATIENCE)
     assert load(team.folder / 'o6/mandate.toml')['offline']
 
 
 def setup_proposes_offline_and_brief(team):
-    """a person gets both, a script only by a flag, and a repeated setup keeps them"""
+    """a new entry is brief, with or without a terminal; only a flag changes the mandate or an entry that exists"""
     mandate, text = team.folder / 'o3/mandate.toml', '\ufeff# About say.\r\n[may]\r\nsay = "1/h" # rarely\r\n'
 
     def state():
@@ -324,13 +326,16 @@ def setup_proposes_offline_and_brief(team):
     for client in CLIENTS:
         owner = Owner(team)
         mandate.write_bytes(text.encode())
-        asked('--yes')
+        owner.setup(client, '--no-brief', agent='o3')
         plain = owner.files()
         assert 'Nothing to change' in asked() and state() == (None, 0)
         owner.setup(client, '--undo', agent='o3')
-        said = asked()
+        assert '--no-brief' in asked() and state() == (None, 1)
+        brief = owner.files()
+        owner.setup(client, '--undo', agent='o3')
+        assert '--no-offline' in owner.setup(client, '--offline', agent='o3')
         assert 'serverInfo' in greets(owner, command_of(servers(owner, client)['coalition']))
-        assert state() == (True, 1) and '--no-offline' in said and '--no-brief' in said, said
+        assert state() == (True, 1) and owner.files() == brief, client
         assert 'Nothing to change' in owner.setup(client, agent='o3')
         assert mandate.read_bytes().decode().split('\r\n', 1)[1] == text[1:]
         owner.setup(client, '--no-offline', '--no-brief', agent='o3')

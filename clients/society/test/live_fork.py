@@ -102,10 +102,10 @@ def refusals(team):
 def jobs(team):
     """a job follows a fork, and removing the invitation or its sponsor ends it"""
     team.does('society', 'invite', 'split', '--name', 'gus', '--allowance', 1)
-    team.does('agent', 'join', 'gus.invite', '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', 'gus.invite', '--yes', '--timeout', PATIENCE)
     for inviter, name in ('split', 'ci'), ('gus', 'nightly'):
         team.does('society', 'invite', inviter, '--name', name, '--reusable', '--timeout', PATIENCE)
-        team.does('agent', 'join', f'{name}.invite', '--yes', '-o', name, '--timeout', PATIENCE)
+        team.does('agent', 'join', '--no-offline', f'{name}.invite', '--yes', '-o', name, '--timeout', PATIENCE)
     fork(team, 'split', 'with-jobs')
     serve(team, 'with-jobs')
     assert team.states('with-jobs').get('ci') != team.states('split')['ci']
@@ -177,7 +177,7 @@ def second_deleted(team):
     spare.stop()
     shutil.rmtree(team.folder / 'spare')
     team.does('society', 'invite', 'last', '--name', 'dan')
-    team.does('agent', 'join', 'dan.invite', '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', 'dan.invite', '--yes', '--timeout', PATIENCE)
     has_everything(team, 'dan')
 
 

@@ -28,7 +28,7 @@ def seated(team, folder, *names):
 def renew(team, agent):
     """The agent learns the hosts. Its gateway has read nothing from them."""
     def knows():
-        team.does('agent', 'join', f'{agent}.invite', '--yes', *WAIT)
+        team.does('agent', 'join', '--no-offline', f'{agent}.invite', '--yes', *WAIT)
         return (team.folder / agent / 'roster.json').exists()
     until(knows, 'the roster')
 
@@ -84,7 +84,7 @@ def succession(team):
         seated(team, f'{name}-host', *HOSTS)
     team.founder.stop()
     team.does('society', 'invite', 'carol-host', '--name', 'writer', *WAIT)
-    team.does('agent', 'join', 'writer.invite', '--yes', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'writer.invite', '--yes', *WAIT)
     post(team, 'writer', 'True history')
 
 
@@ -113,7 +113,7 @@ def all_answer(team):
         host.start()
     for host in HOSTS.values():
         host.says('ready:')
-    team.does('agent', 'join', 'newcomer.invite', '--yes', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'newcomer.invite', '--yes', *WAIT)
     for agent in 'fresh', 'offline', 'misled', 'late', 'newcomer':
         sees_the_truth(team, agent)
 

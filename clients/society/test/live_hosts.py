@@ -131,7 +131,7 @@ def founders_keys(team):
         team.does('society', 'admin', folder, 'founder', '--host', '--remove', '--timeout', PATIENCE)
     assert 'not a member' in (ran := write('stranger', 'forged')).err, ran
     team.does('society', 'invite', 'carol-host', '--name', 'new')
-    team.does('agent', 'join', 'new.invite', '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', 'new.invite', '--yes', '--timeout', PATIENCE)
     ticket = team.folder / 'new/tickets/memory.ticket'
     jti = re.search(rb'"jti":"(\w+)"', ticket.read_bytes())[1].decode()
     team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '--jti', jti, '-t', PATIENCE, status=1)

@@ -34,10 +34,10 @@ def archived(team, folder='team'):
 
 def afterwards(team):
     """a script gets the list, and the tasks are held back; afterwards an option archives the old notes"""
-    team.does('agent', 'join', 'team', '--name', 'ann', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'team', '--name', 'ann', *WAIT)
     team.join('bob')
     team.join('eve')
-    team.does('agent', 'join', 'eve', '--name', 'eve-2', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'eve', '--name', 'eve-2', *WAIT)
     with team.door('ann') as ann, team.door('bob') as bob, team.door('eve') as eve, team.door('eve-2') as second:
         ordinary = act(ann, 'post_task', text='Write the parser')['task']
         urgent = act(eve, 'post_task', text='Upload \x1b[2J it', priority=0, reviewer='bob')['task']
@@ -116,7 +116,7 @@ def by_vote(team):
     team.hosts = {name: team.host(name) for name in ('carol', 'dave')}
     until(lambda: sum(m.get('votes', False) for m in team.ask('society', 'members', 'carol-host')['members']) == 3
           and list(team.states('carol-host', 'host').values()) == ['seated'] * 3, 'three voting hosts')
-    team.does('agent', 'join', 'carol-host', '--name', 'builder', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'carol-host', '--name', 'builder', *WAIT)
     with team.door('builder') as builder:
         task = act(builder, 'post_task', text='Build it')['task']
         for value in 'built', 'rebuilt':

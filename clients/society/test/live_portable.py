@@ -60,9 +60,9 @@ def readme(_):
     started = subprocess.run([os.path.relpath(PROGRAM), 'host', 'start', 'team', *map(str, WAIT)],
                              stdout=subprocess.PIPE, text=True, check=True)
     assert 'Without launchd' in started.stdout, started
-    does('agent', 'join', 'team', '--name', 'alice', *WAIT)
+    does('agent', 'join', '--no-offline', 'team', '--name', 'alice', *WAIT)
     does('society', 'invite', 'team', '--name', 'bob', '--days', 0, *WAIT)
-    does('agent', 'join', 'bob.invite', '--yes', *WAIT)
+    does('agent', 'join', '--no-offline', 'bob.invite', '--yes', *WAIT)
     does('agent', 'setup', 'bob', 'codex', '--yes')
     task = act('alice', 'post_task', 'Write the parser', '--review')['task']
     until(lambda: task in str(act('bob', 'take_task')), 'the task')

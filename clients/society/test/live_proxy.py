@@ -62,7 +62,7 @@ def remembered(folder):
     frame.facts('society', 'invite', 'team', '--name', 'bob', cwd=folder)
     with Host(Path(folder, 'team')) as host:
         host.says('ready')
-        joined = run('agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE, cwd=folder,
+        joined = run('agent', 'join', '--no-offline', 'bob.invite', '--yes', '--timeout', PATIENCE, cwd=folder,
                      env={**os.environ, 'HTTPS_PROXY': f'http://bob:{PASSWORD}@{via}'})
         assert joined.status == 0 and PASSWORD not in joined.out + joined.err, joined
         with Door(None, '--home', home) as bob:
@@ -99,7 +99,7 @@ def private_root(folder):
         does('society', 'invite', 'team', '--name', 'bob')
         until(lambda: 'set SSL_CERT_FILE' in run('agent', 'join', 'bob.invite', '--yes', '--timeout', 1, cwd=folder).err, 'the advice')
         does('agent', 'join', 'bob.invite', '--yes', SSL_CERT_FILE='my roots/ca.pem')
-        does('agent', 'join', 'bob', '--name', 'helper')
+        does('agent', 'join', '--no-offline', 'bob', '--name', 'helper')
         for name in 'bob', 'helper':
             with Door(None, '--home', f'{folder}/{name}') as agent:
                 agent.tool('post_task', text='Write the parser')

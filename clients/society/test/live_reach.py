@@ -56,7 +56,7 @@ class World(Wan):
 
     def invite(self, host, society, owner):
         self.does(host, 'society', 'invite', society, '--name', owner, '-o', f'{owner}.{society}.invite')
-        return owner, 'agent', 'join', f'{owner}.{society}.invite', '--yes', '-o', f'{owner}.{society}'
+        return owner, 'agent', 'join', '--no-offline', f'{owner}.{society}.invite', '--yes', '-o', f'{owner}.{society}'
 
     def do(self, agent, *words):
         return self.does(agent.split('.')[0], 'agent', 'do', agent, *words, '--json')
@@ -91,7 +91,7 @@ def relayed(w):
     w.via = w.relay('relay', '--at', w.ip['web'] + ':7800')
     allow = re.search('--allow ([0-9a-f]{64})', w.does('alice', 'society', 'new', 'home', '--via', w.via))
     w.serve('alice', 'home')
-    w.does('alice', 'agent', 'join', 'home', '--name', 'alice', '-o', 'alice.home')
+    w.does('alice', 'agent', 'join', '--no-offline', 'home', '--name', 'alice', '-o', 'alice.home')
     join = w.invite('alice', 'home', 'bob')
     w.says(allow[0], *join, '--timeout', 2)
     w.does('web', 'relay', '--allow', allow[1])

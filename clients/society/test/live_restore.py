@@ -75,7 +75,7 @@ def only_host(team):
         assert messages(bob, 'new', after=stale) == ['new']
         assert titles(bob) == {'Kept'}
     assert 'was removed' in team.does('agent', 'do', 'removed', 'tasks', status=1)
-    team.does('agent', 'join', unused, '--yes', '--timeout', PATIENCE)
+    team.does('agent', 'join', '--no-offline', unused, '--yes', '--timeout', PATIENCE)
 
 
 def overtaken(team):

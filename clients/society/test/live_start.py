@@ -80,7 +80,7 @@ def crash(_):
     started = start('team')
     assert started['ready'] and started['starts_at'] == 'gateway' and os.getsid(started['pid']) == started['pid']
     assert 'old\n' not in Path('team/host.log').read_text() and Path('team/host.log.1').exists()
-    does('agent', 'join', 'team', '--name', 'alice', '--timeout', PATIENCE)
+    does('agent', 'join', '--no-offline', 'team', '--name', 'alice', '--timeout', PATIENCE)
     act('alice', 'post_task', 'the first task')
     os.killpg(started['pid'], signal.SIGHUP)
     with becomes_ready_again('team'):

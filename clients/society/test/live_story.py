@@ -15,7 +15,7 @@ import tempfile
 import time
 
 import wheel_bed
-from door_bed import Child, door_pid
+from door_bed import Child, door_pid, plain_names
 from tap import PATIENCE, note, play, until
 from wan import Wan
 
@@ -78,7 +78,7 @@ class Agent:
             arguments['once'] = f'act {next(self.words)}'
 
         def answered():
-            value = self.rpc('tools/call', name='coalition_' + tool, arguments=arguments)['structuredContent']
+            value = plain_names(self.rpc('tools/call', name='coalition_' + tool, arguments=arguments)['structuredContent'])
             return value.get('error', {}).get('code') not in ('starting', 'unreachable', 'unknown') and [value]
         return until(answered, tool)[0]
 

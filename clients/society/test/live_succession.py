@@ -39,7 +39,7 @@ def board_admins(team):
 def serves(team, admin, guest):
     """The admin invites a guest, who reads the first task and claims it. Removing the guest frees the task."""
     team.does('society', 'invite', admin, '--name', guest)
-    team.does('agent', 'join', f'{guest}.invite', '--yes', '--expect', team.fingerprint, *WAIT)
+    team.does('agent', 'join', '--no-offline', f'{guest}.invite', '--yes', '--expect', team.fingerprint, *WAIT)
     with team.door(guest) as gateway, team.door('bob') as bob:
         assert 'The first task' in str(act(gateway, 'take_task', task=team.first))
         until(lambda: guest in str(bob.value('read', surface='names:names')), 'the name')
@@ -68,7 +68,7 @@ def replace(team, old, new):
 def three(team):
     """with three hosts one may fail"""
     team.join('bob', '--days', 0)
-    team.does('agent', 'join', 'team', '--name', 'founders-own', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'team', '--name', 'founders-own', *WAIT)
     HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
     settled(team, 'founder', 'carol', 'dave')
     until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three answers')
@@ -109,7 +109,7 @@ def admins(team):
     serves(team, 'bob', 'guest-of-bob')
     vote('bob', '--remove')
     until(lambda: board_admins(team) == 0, 'no admin on the board')
-    team.does('agent', 'join', 'carol-host', '--name', 'carols-own', *WAIT)
+    team.does('agent', 'join', '--no-offline', 'carol-host', '--name', 'carols-own', *WAIT)
     until(lambda: board_admins(team) == 1, "carol's own agent as an admin")
     vote('carol', '--host', '--remove')
     until(lambda: board_admins(team) == 0, 'its end as an admin')

@@ -61,7 +61,7 @@ def check_tasks(tasks):
 
 @stored('checkout', then)
 def workers(facts):
-    """commands find the society and start it; each worktree has its kept task, its mail and its reservation"""
+    """commands find the society and start it; each worktree has its kept task, its mail and its reservation; a stored key is still shared"""
     tasks = facts['tasks']
     same('the replay', replayed(society() / 'host'))
     with rebooted():
@@ -71,6 +71,10 @@ def workers(facts):
         refusal('agent', 'do', 'update_task', tasks['asked'], '--answer', 'Yes', *WAIT, cwd='web')
         assert tasks['next'] in through_mcp('parser', 'take_task')
         assert do('web', 'take_task')['task'] == tasks['kept']
+        first = next(record for record in map(json.loads, (society() / 'agent/acts.jsonl').open()) if record['tool'] == 'post_task')
+        text = do('web', 'tasks', '--task', first['task'])['untrusted']['text']
+        assert first['worker'] == 'parser' and do('web', 'post_task', text, '--once', first['once'])['repeated']
+        assert not (society() / 'agent/served.json').exists()
 
 
 @stored('checkout', today)

@@ -118,13 +118,11 @@ static void arrival_resume(struct door_call *c)
     c->resumed = c->record != NULL;
 }
 
-/* True: it has not arrived. A board without an archive forgets tasks, but their traces later. */
+/* True: it has not arrived.  */
 static bool arrival_find_post(struct door_board *v)
 {
     struct door_call *c = v->call;
-    const uint64_t first = web_get_number(c->record, "from") + 1;
     const struct board_card *card;
-    struct board_trace trace;
 
     if (door_tasks_recorded(v, &card, 0)) {
         c->result = json_pack("{s:o,s:s}", "task", door_task_name(card), "id", MK_HEX(&card->id));
@@ -134,14 +132,7 @@ static bool arrival_find_post(struct door_board *v)
         return false;
     json_decref(c->result);
     c->result = NULL;
-    if (v->has_archive || !web_has(c->delivery, "record"))
-        return true;
-    if (!door_board_need_traces(v, first))
-        return false;
-    if (mk_archive_status(v->traces->archive)->first <= first &&
-        !door_tasks_traced(v, &trace, DOOR_EVENT(Posted)))
-        return true;
-    return arrival_fail_unknown(c, "the board may have dropped the task since");
+    return true;
 }
 
 /* True: neither the change nor its note has arrived. */
@@ -170,8 +161,9 @@ static bool arrival_search(struct door_board *v)
     const uint64_t from = sent != NULL ? web_get_number(sent, "from") : UINT64_MAX;
     bool absent;
 
-    if (!v->has_details ||
-        c->rules->retries_by_traces) { /* without nonces, the tool searches the traces */
+    /* A stored entry with this flag may have been sent without a nonce, so the traces must tell. */
+    if (sent != NULL && json_is_true(json_object_get(c->delivery, "as_0_2")) &&
+        web_is(c->delivery, "state", "waiting")) {
         arrival_resume(c);
         return true;
     }
@@ -194,7 +186,7 @@ static bool arrival_check_note(struct door_board *v)
     struct door_call *c = v->call;
     const struct board_card *card;
 
-    if (!v->has_details || !web_is(c->delivery, "state", "noting") ||
+    if (!web_is(c->delivery, "state", "noting") ||
         !web_has(json_object_get(c->delivery, "arguments"), "text"))
         return true;
     if (!door_board_find(v, &card, "task", json_object_get(c->arguments, "task")))

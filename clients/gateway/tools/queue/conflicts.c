@@ -5,7 +5,6 @@
 #include "board/aside.h"
 #include "board/erasure.h"
 #include "board/withholding.h"
-#include "gateway/calls/scope.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
@@ -134,7 +133,7 @@ static unsigned conflicts_fields_of_record(const struct door_board *v,
     if (board_record_is_erasure(r)) /* an old text or tag may repeat what was erased */
         return BOARD_SET_TEXT | BOARD_SET_TAGS;
     if (mk_peer_eq(&r->by, &v->call->door->key.peer) &&
-        (door_scope_includes(v->call, r->worker) ||
+        (door_is_own_worker(v->call, r->worker) ||
          mk_str_eq(r->worker, door_task_label_for(v, card))))
         return 0;
     if (board_postponed_until(edit->from.tags) != board_postponed_until(edit->to.tags))
@@ -211,8 +210,7 @@ bool door_queue_check_edit(struct door_board *v)
     const struct board_card *card;
     unsigned changed;
 
-    if (!v->has_details || !web_is(c->delivery, "state", "waiting") ||
-        !door_queue_is_edit(c->delivery))
+    if (!web_is(c->delivery, "state", "waiting") || !door_queue_is_edit(c->delivery))
         return true;
     if (!door_board_is_current(v) ||
         !door_board_find(v, &card, "task", json_object_get(c->arguments, "task")) ||

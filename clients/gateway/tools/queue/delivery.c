@@ -299,7 +299,6 @@ static void delivery_start(struct door_queue *q, json_t *entry, const struct doo
         c->arguments =
             json_pack("{s:O?,s:o,s:O*}", "task", task, "note", delivery_note(entry, &(bool){false}),
                       "attachments", delivery_note_files(entry));
-        c->rules = door_rules_default.calls;
     }
 }
 

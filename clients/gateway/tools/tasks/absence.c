@@ -77,7 +77,7 @@ bool door_archived_confirm_absence(struct door_call *c, const struct door_surfac
     if (!door_board_light_view(&v, c))
         return false;
     memcpy(&task, key.p, sizeof task);
-    rv = v.has_archive ? door_archived_locate(&v, &place, &task, sizeof task) : MK_ENOTFOUND;
+    rv = door_archived_locate(&v, &place, &task, sizeof task);
     if (rv != 0)
         return rv == MK_ENOTFOUND;
     return !(place.cancelled ? map->cancelled : map->done) || absence_fail(&v, s, &place);
@@ -92,8 +92,7 @@ bool door_archived_count_left(struct door_call *c, uint64_t *ret, const struct d
     *ret = 0;
     if (map == NULL)
         return true;
-    if (!door_board_light_peek(&v, c) ||
-        (v.has_archive && door_archived_tally(&v, &tally, NULL) != 0))
+    if (!door_board_light_peek(&v, c) || door_archived_tally(&v, &tally, NULL) != 0)
         return c->result == NULL && (c->offline || door_patience_ended(c));
     *ret = (map->done ? tally.done : 0) + (map->cancelled ? tally.cancelled : 0);
     return true;

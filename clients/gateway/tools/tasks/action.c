@@ -119,7 +119,7 @@ bool door_tasks_check_resumed(struct door_board *v, const struct board_record **
         return false;
     if (traces_tell && retained) {
         door_act_found_unapplied(c);
-    } else if (v->has_details && c->tool != &door_post_task) {
+    } else if (c->tool != &door_post_task) {
         if (!door_tasks_recorded(v, &card, 0) || !door_tasks_find_record(v, ret, card))
             return false;
         if (*ret == NULL)
@@ -203,8 +203,7 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
         return;
     door_restore_keep(c, encoded);
     door_send_bytes(c, v->traces->component, encoded);
-    if (card != NULL && c->tool == &door_take_task &&
-        v->revised) /* while the claim is on its way */
+    if (card != NULL && c->tool == &door_take_task) /* while the claim is on its way */
         door_task_prefetch(v, card);
     door_board_await_command(c);
 }
@@ -228,14 +227,10 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
                        : next[board_stage_at(card, v->copy.now_ms)]);
     if (card->stage.tag == board_stage_Held && board_is_worker(card, &c->door->key.peer) &&
         !door_task_is_mine(v, card)) {
-        const struct board_opt_label claim = board_copy_detail(&v->copy, &card->id).worker;
-
-        door_advise(c, "Another worker of your agent has it. If that is you, pass its `worktree`. "
+        door_advise(c, "Another worker of your agent has it. If that is you, pass its `worktree`, "
+                       "or give all steps of a job the same --worker. "
                        "Otherwise leave it; coalition_take_task without `task` finds a free one.");
         door_moves_advise(c, &card->id, card->fence, board_copy_name(&v->copy, &card->id).text);
-        if (door_task_label_is_own(v, card, &claim))
-            door_advise(c, "Your agent has taken it from another directory, perhaps for another "
-                           "job. If these are steps of one job, give them all the same --worker.");
     }
     if (card->stage.tag == board_stage_Blocked && card->stuck != 0)
         door_advise(c, "A task that it waits for has failed or was cancelled. Its author can "
@@ -253,7 +248,7 @@ void door_tasks_finished(struct door_board *v, const struct board_trace *trace)
 {
     const struct board_card *card;
 
-    if (trace->event.tag == board_event_Done && v->revised)
+    if (trace->event.tag == board_event_Done)
         door_tasks_succeed(v, board_stage_names[board_stage_Done], trace->seq);
     else if (door_tasks_recorded(v, &card, trace->seq))
         door_tasks_succeed(v, door_task_state(v, card), trace->seq);
@@ -395,12 +390,4 @@ bool door_tasks_named(struct door_board *v, const struct board_card **ret)
 {
     return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task")) &&
            door_board_recall(v, (*ret)->posted);
-}
-
-bool door_tasks_need_revision(const struct door_board *v, const char *what)
-{
-    return v->revised ||
-           door_fail(v->call, "refused",
-                     "%s: the board offers that once every member of its committee is upgraded",
-                     what);
 }

@@ -61,7 +61,6 @@ bool door_tasks_attachments(struct door_call *c, struct board_attachments *ret);
 /** *ret_set has the BOARD_SET_... of those that the call names. */
 bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t *ret_set);
 bool door_tasks_named(struct door_board *v, const struct board_card **ret);
-bool door_tasks_need_revision(const struct door_board *v, const char *what);
 
 /** Is the card as new as the version in its detail? They come from two maps. False: wait. */
 bool door_tasks_card_is_current(const struct door_board *v, const struct board_card *card);

@@ -97,8 +97,7 @@ void door_archived_progress(struct door_call *c);
 
 /* --- a pass over the segments, newest first --------------------------------------------------- */
 
-#define DOOR_RECENT_TASKS \
-    40960u /* that a pass covers by default; more than a board of 0.4.0 kept */
+#define DOOR_RECENT_TASKS 40960u /* that a pass covers by default */
 
 /** A current record; lent for the callback. */
 struct door_scanned {

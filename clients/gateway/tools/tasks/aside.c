@@ -2,7 +2,6 @@
 #include "gateway/tools/tasks/aside.h"
 
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/tools/tasks/action.h"
 
 #define ASIDE_RECORDS 64u /* the end of a timeline that is searched for an answer and a branch */
@@ -155,7 +154,7 @@ bool door_task_awaits_other_worker(const struct door_board *v, struct board_tags
 {
     const struct mk_str awaited = board_awaited_worker(tags);
 
-    return awaited.n > 0 && !door_scope_includes(v->call, awaited);
+    return awaited.n > 0 && !door_is_own_worker(v->call, awaited);
 }
 
 static struct mk_str aside_named_worker(const struct door_call *c, const char *argument)
@@ -209,10 +208,6 @@ bool door_aside_read(const struct door_board *v, struct board_update *io,
         return true;
     if (question.n > 0 && answer.n > 0)
         return door_fail(c, "argument", "answer: leave it out when you pass `question`");
-    if (door_board_last_revision(c->door) < BOARD_ASIDE_REVISION)
-        return door_fail(c, "refused",
-                         "%s: the board offers that once every member of its committee is upgraded",
-                         name);
     if (answer.n == 0 && !door_tasks_holds(v, card)) {
         door_tasks_refuse(v, card, "you do not hold it");
         return false;
@@ -228,7 +223,8 @@ bool door_aside_read(const struct door_board *v, struct board_update *io,
            door_fail(c, "argument", "%s: at most %u bytes, with the note", name, BOARD_TEXT_MAX);
 }
 
-/* An older board would take the tag for an ordinary one, so there the task is the member's. */
+/* Before BOARD_WORKERS_REVISION a board would take the tag for an ordinary one, so there the task
+ * is the member's. */
 bool door_aside_name_assignee(const struct door_board *v, struct board_tags *io)
 {
     struct door_call *c = v->call;
@@ -252,7 +248,7 @@ bool door_aside_name_worker(const struct door_board *v, struct board_update *io)
         return door_aside_name_assignee(v, &io->fields.tags);
     if ((io->set & (BOARD_ASK | BOARD_KEEP)) != 0 &&
         door_board_last_revision(c->door) >= BOARD_WORKERS_REVISION)
-        board_name_worker(&io->fields.tags, door_scope_lasting_label(c), &c->arena);
+        board_name_worker(&io->fields.tags, mk_str_of(door_worker(c)), &c->arena);
     return true;
 }
 

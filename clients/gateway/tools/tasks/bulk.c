@@ -33,8 +33,7 @@ struct page {
     uint64_t seq; /* the maps have all that happened up to this trace */
     bool ended;
     size_t open_max, archived;
-    const struct mk_archive_state *roles; /* if they were asked for, and the board has them */
-    bool has_archive;
+    const struct mk_archive_state *roles; /* if they were asked for */
     uint64_t now_ms;
 };
 
@@ -144,8 +143,6 @@ static bool bulk_need_maps(struct door_call *c, struct page *p)
     if (!door_board_view(&v, c) || !door_need_names(c) ||
         door_archived_tally(&v, &archive, NULL) != 0)
         return false;
-    if (!v.has_details)
-        return door_fail(c, "refused", "the board is too old for this; upgrade all of its hosts");
     for (size_t i = 0; i < MK_COUNT(maps); i++) {
         const struct door_surface *s = door_board_need(&v, maps[i]);
 
@@ -155,14 +152,13 @@ static bool bulk_need_maps(struct door_call *c, struct page *p)
     }
     if (web_has(c->arguments, "roles")) {
         const struct door_surface *admins = door_board_need(&v, BOARD_ADMINS);
-        const struct door_surface *roles = v.has_roles ? door_board_need(&v, BOARD_ROLES) : NULL;
+        const struct door_surface *roles = door_board_need(&v, BOARD_ROLES);
 
-        if (admins == NULL || (v.has_roles && roles == NULL))
+        if (admins == NULL || roles == NULL)
             return false;
         p->maps[BOARD_ADMINS] = door_present(admins);
-        p->roles = roles != NULL ? door_present(roles) : NULL;
+        p->roles = door_present(roles);
     }
-    p->has_archive = v.has_archive;
     p->now_ms = v.copy.now_ms;
     p->seq = v.seq;
     p->open_max = bulk_open_max(&v, &archive);
@@ -191,7 +187,7 @@ static void bulk_put_roles(json_t *io, const struct page *p, const struct mk_pee
     json_object_update_new(
         io, json_pack("{s:b,s:b,s:o,s:b,s:I}", "admin",
                       mk_archive_get(p->maps[BOARD_ADMINS], MK_ID_BYTES(me), &value) == 0, "editor",
-                      is_editor, "readers", readers, "takes_revisions", p->has_archive, "now_ms",
+                      is_editor, "readers", readers, "takes_revisions", true, "now_ms",
                       (json_int_t)p->now_ms));
 }
 

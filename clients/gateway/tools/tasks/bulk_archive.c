@@ -148,7 +148,7 @@ static bool bulk_locate_all(const struct door_board *v, struct mk_buf *io_places
 
 static bool bulk_count_erasures(const struct door_board *v, uint64_t *ret)
 {
-    const bool needed = v->has_archive && !v->call->offline;
+    const bool needed = !v->call->offline;
     const struct door_surface *map = needed ? door_board_need(v, BOARD_ERASURES) : NULL;
     struct mk_id cursor = MK_ZERO_ID;
     struct mk_bytes key, value;

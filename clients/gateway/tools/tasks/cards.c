@@ -44,13 +44,12 @@ static void cards_summarize(const struct update *u, size_t i)
     const struct board_card *card = &u->all->cards[i];
     struct board_detail detail;
     struct mk_bytes value;
-    const bool known = u->details != NULL &&
-                       mk_archive_get(u->details, MK_ID_BYTES(&card->id), &value) == 0 &&
+    const bool known = mk_archive_get(u->details, MK_ID_BYTES(&card->id), &value) == 0 &&
                        mk_decode(&detail, &board_detail_type, value, NULL, NULL) == 0;
 
     u->all->briefs[i] = board_brief_of(card, known ? &detail : NULL);
     /* Its detail is still on the way, and may name an assignee. */
-    u->all->briefs[i].restricted |= u->details != NULL && !known;
+    u->all->briefs[i].restricted |= !known;
 }
 
 static void cards_card_changed(void *arg, struct mk_bytes key, struct mk_bytes was,
@@ -139,14 +138,14 @@ static void cards_merge_added(const struct update *u)
 static const struct mk_archive_state *cards_state_at(struct mk_archive *a,
                                                      const struct mk_head *head)
 {
-    const struct mk_archive_state *s = a != NULL ? mk_archive_state(a, head->index) : NULL;
+    const struct mk_archive_state *s = mk_archive_state(a, head->index);
 
     return s != NULL && mk_id_eq(&mk_archive_head(s)->commit, &head->commit) ? s : NULL;
 }
 
 static const struct mk_archive_state *cards_present(struct mk_archive *a)
 {
-    return a != NULL ? mk_archive_state(a, mk_archive_status(a)->newest->head.index) : NULL;
+    return mk_archive_state(a, mk_archive_status(a)->newest->head.index);
 }
 
 void door_cards_follow(struct door_cards *io, struct mk_archive *backlog,
@@ -157,8 +156,7 @@ void door_cards_follow(struct door_cards *io, struct mk_archive *backlog,
     const struct mk_archive_state *old_backlog = cards_state_at(backlog, &io->backlog);
     const struct mk_archive_state *old_details = cards_state_at(details, &io->details);
 
-    if (old_backlog == NULL || (details != NULL && old_details == NULL) ||
-        io->decoded > 2 * io->n + SPARE_CARDS) {
+    if (old_backlog == NULL || old_details == NULL || io->decoded > 2 * io->n + SPARE_CARDS) {
         door_cards_done(io);
         old_backlog = old_details = NULL;
     }
@@ -170,7 +168,7 @@ void door_cards_follow(struct door_cards *io, struct mk_archive *backlog,
     if (old_details != NULL)
         mk_archive_diff(old_details, u.details, cards_detail_changed, &u);
     io->backlog = *mk_archive_head(u.backlog);
-    io->details = details != NULL ? *mk_archive_head(u.details) : (struct mk_head){0};
+    io->details = *mk_archive_head(u.details);
 }
 
 void door_cards_done(struct door_cards *io)

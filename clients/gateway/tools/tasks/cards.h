@@ -20,7 +20,7 @@ struct door_cards {
     struct mk_head backlog, details; /* of the states that it reflects */
 };
 
-/** Catches up with the loaded copies. details is NULL before revision 3. */
+/** Catches up with the loaded copies.  */
 void door_cards_follow(struct door_cards *io, struct mk_archive *backlog,
                        struct mk_archive *details);
 void door_cards_done(struct door_cards *io);

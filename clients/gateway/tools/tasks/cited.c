@@ -56,7 +56,7 @@ static bool cited_add_references(struct door_call *c, json_t *io_refs)
         unsigned bytes;
         int rv = MK_ENOTFOUND;
 
-        if (v.revised && board_name_parse(&id, &bytes, web_str(json_array_get(names, i))))
+        if (board_name_parse(&id, &bytes, web_str(json_array_get(names, i))))
             rv = bytes == sizeof id ? door_board_card_by_id(&v, &card, &id)
                                     : door_board_card_by_name(&v, &card, &id, bytes, false);
         if (rv == MK_ENOTFOUND)

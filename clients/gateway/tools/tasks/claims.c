@@ -4,11 +4,11 @@
 #include "board/aside.h"
 #include "gateway/calls/connection.h"
 #include "gateway/calls/moves.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/directory/checkout.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/reservations.h"
+#include "gateway/tools/table.h"
 
 #include <mosaik/consistency.h>
 #include <mosaik/files.h>
@@ -46,7 +46,7 @@ static void claims_plan_reports(const struct door_board *v, const struct board_c
                             json_pack("{s:s%,s:b,s:o*}", "label", label.n > 0 ? label.p : "",
                                       label.n, "keep", web_has(mandate, "keep_tasks"), "head",
                                       describes ? json_sprintf("%s/HEAD", checkout.git) : NULL));
-    if (web_has(mandate, "keep_tasks") && door_scope_lasting_label(c).n > 0)
+    if (web_has(mandate, "keep_tasks") && door_worker(c)[0] != '\0')
         json_object_set_new(json_object_get(c->record, "progress"), "for_worker", json_true());
     json_decref(mandate);
 }
@@ -60,19 +60,13 @@ void door_claim_watch(const struct door_board *v, const struct board_card *card,
     web_set_number(record, "due", mk_wall_ms(v->call->door->loop) + v->terms->longest_claim);
     web_set_number(record, "fence", card->fence);
     web_set_number(record, "extend_ms", extend_ms);
-    if (door_board_last_revision(v->call->door) >= BOARD_ASIDE_REVISION)
-        claims_plan_reports(v, card);
+    claims_plan_reports(v, card);
     door_moves_renew(v->call);
-}
-
-bool door_claim_is_watched(const json_t *record)
-{
-    return web_has(record, "extend_ms");
 }
 
 static bool claims_is_duty(const struct door_call *c)
 {
-    return c->is_duty && c->result == NULL && door_claim_is_watched(c->record);
+    return c->is_duty && c->result == NULL && c->tool == &door_take_task;
 }
 
 bool door_worker_has_claim(const struct door_call *c)

@@ -11,7 +11,6 @@
 /** Gives the call's record that duty. extend_ms is the time that each extension asks for, or 0. */
 void door_claim_watch(const struct door_board *v, const struct board_card *card,
                       uint64_t extend_ms);
-bool door_claim_is_watched(const json_t *record);
 void door_claim_duty(struct door_call *c);
 
 /** Does the call's worker have a claim, apart from the one whose duty the call is? */

@@ -241,7 +241,7 @@ bool door_task_put_context(const struct door_board *v, json_t *io, const struct 
     json_t *context;
     bool is_whole;
 
-    if (c->offline || !v->has_details || card->stage.tag >= board_stage_Done)
+    if (c->offline || card->stage.tag >= board_stage_Done)
         return true;
     /* An import cites nothing. */
     if (v->context != NULL ? v->context->cites : !d.source.some)

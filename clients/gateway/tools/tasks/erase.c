@@ -35,13 +35,7 @@ static bool erase_view(struct door_board *ret, struct door_call *c)
         door_fail(c, "not_found", "this build has no such tool");
         return false;
     }
-    if (!door_board_light_view(ret, c))
-        return false;
-    if (ret->has_archive)
-        return true;
-    door_fail(c, "refused", "erasing needs all hosts to be newer than 0.4.0");
-    door_advise(c, "Revoke the secret, have the hosts upgraded, and then erase it.");
-    return false;
+    return door_board_light_view(ret, c);
 }
 
 /* --- choosing whole texts --------------------------------------------------------------------- */

@@ -12,8 +12,7 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
                      const struct mk_id *id, unsigned bytes)
 {
     struct door_call *c = v->call;
-    const int on_board = !v->revised ? board_copy_find(&v->copy, ret, id, bytes)
-                         : bytes == sizeof *id
+    const int on_board = bytes == sizeof *id
                              ? door_board_card_by_id(v, ret, id)
                              : door_board_card_by_name(v, ret, id, bytes, find_state(c)->missed);
     const int rv = door_archived_find(v, ret, on_board, id, bytes);
@@ -138,16 +137,16 @@ static bool find_imported(struct door_board *v, const struct board_card **ret, c
 {
     struct alias a = {name};
 
-    if (v->has_details && name.n > 0 && door_board_need(v, BOARD_DETAILS) == NULL)
+    if (name.n > 0 && door_board_need(v, BOARD_DETAILS) == NULL)
         return false;
-    if (v->has_details && name.n > 0)
+    if (name.n > 0)
         mk_archive_diff(NULL, door_present(door_board_surface(v, BOARD_DETAILS)), find_match_alias,
                         &a);
     if (name.n > 0 && door_archived_match_imported(v, &a.task, &a.matches, name) != 0)
         return false;
     if (a.matches == 0 && v->call->offline) /* it may have been imported since */
         return door_fail(v->call, "not_found", "%s: the copy has no such task", argument);
-    if (a.matches == 0 && v->has_archive && !find_state(v->call)->missed) { /* as for an id */
+    if (a.matches == 0 && !find_state(v->call)->missed) { /* as for an id */
         find_state(v->call)->missed = true;
         door_board_ask_again(v->call);
         return false;

@@ -1,7 +1,5 @@
 /* finish.c - the tool `finish_task`. */
-#include "board/aside.h"
 #include "gateway/calls/moves.h"
-#include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
 #include "gateway/tools/tasks/checkout.h"
@@ -15,13 +13,6 @@ static bool tasks_hands_in(const json_t *arguments)
            json_array_size(json_object_get(arguments, "attachments")) > 0;
 }
 
-/* Does an attempt end with more than Fail and GiveBack can carry? */
-static bool tasks_explains(const struct door_call *c, const struct board_submit *s)
-{
-    return !tasks_hands_in(c->arguments) &&
-           (s->result.n > BOARD_REASON_MAX || s->attachments.n > 0);
-}
-
 /* The board lets the empty label end the claim of any worker. */
 static struct mk_str finish_label(const struct door_board *v, const struct mk_id *task)
 {
@@ -31,38 +22,22 @@ static struct mk_str finish_label(const struct door_board *v, const struct mk_id
                                                                       : MK_STR("");
 }
 
-/* Revision 0 knows no failure and no reasons, so there both are a plain giving back. */
 static struct board_command tasks_ending(const struct door_board *v, const struct board_submit *s)
 {
     const json_t *arguments = v->call->arguments;
     const bool failed = web_is(arguments, "outcome", "failed");
-    const bool cites = json_array_size(json_object_get(arguments, "cites")) > 0;
-    const struct mk_str reason = web_get_str(arguments, "result");
 
-    /* Programs of 0.2.0 give a task back on any exception. GiveBack counts that, and so ends the
-     * loop. */
-    if (v->has_details && (!v->call->rules->finishes_plainly || tasks_hands_in(arguments) ||
-                           tasks_explains(v->call, s) || cites))
-        return (struct board_command){
-            board_command_Conclude,
-            .u.conclude = {
-                s->task,
-                finish_label(v, &s->task),
-                door_tasks_nonce(v),
-                s->fence,
-                {!tasks_hands_in(arguments), {failed ? board_cause_Failed : board_cause_GivenBack}},
-                .text = s->result,
-                .cites = s->cites,
-                .attachments = s->attachments}};
-    if (tasks_hands_in(arguments) && v->revised)
-        return (struct board_command){board_command_Submit, .u.submit = *s};
-    if (tasks_hands_in(arguments))
-        return (struct board_command){board_command_Done,
-                                      .u.done = {s->task, s->fence, s->result, s->cites}};
-    if (!v->revised)
-        return (struct board_command){board_command_Release, .u.release = {s->task, s->fence}};
-    return (struct board_command){failed ? board_command_Fail : board_command_GiveBack,
-                                  .u.fail = {s->task, s->fence, reason}};
+    return (struct board_command){
+        board_command_Conclude,
+        .u.conclude = {
+            s->task,
+            finish_label(v, &s->task),
+            door_tasks_nonce(v),
+            s->fence,
+            {!tasks_hands_in(arguments), {failed ? board_cause_Failed : board_cause_GivenBack}},
+            .text = s->result,
+            .cites = s->cites,
+            .attachments = s->attachments}};
 }
 
 /* A queued result stays valid if the claim follows its agent into another worktree. */
@@ -72,9 +47,9 @@ static bool finish_is_allowed(const struct door_board *v, const struct board_car
 
     return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer) &&
            (!detail.worker.some ||
-            (v->call->delivery != NULL && door_scope_may_end(v->call, detail.worker.v)) ||
-            door_scope_may_end(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
-                                                            detail.worker.v)));
+            (v->call->delivery != NULL && door_may_end_work_of(v->call, detail.worker.v)) ||
+            door_may_end_work_of(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
+                                                              detail.worker.v)));
 }
 
 static void finish_warn_if_outdated(const struct door_board *v, const struct mk_id *task)
@@ -89,14 +64,9 @@ static void finish_warn_if_outdated(const struct door_board *v, const struct mk_
                                          "add a note if your result does not cover it."));
 }
 
-static size_t finish_result_max(const struct door_board *v)
-{
-    return v->has_details ? BOARD_TEXT_MAX : BOARD_BODY_MAX;
-}
-
 static struct mk_bytes finish_result(const struct door_board *v)
 {
-    return mk_str_bytes(door_result_text(v->call, finish_result_max(v)));
+    return mk_str_bytes(door_result_text(v->call, BOARD_TEXT_MAX));
 }
 
 /* Since the first call, the agent may have handed in another result under another `once`. */
@@ -104,7 +74,7 @@ static bool finish_is_of_another_call(const struct door_board *v, const struct b
 {
     struct door_call *c = v->call;
 
-    return c->resumed && v->has_details && tasks_hands_in(c->arguments) &&
+    return c->resumed && tasks_hands_in(c->arguments) &&
            !mk_bytes_eq(trace->body, board_excerpt(finish_result(v), &c->arena));
 }
 
@@ -130,32 +100,21 @@ static void tasks_finish(struct door_call *c)
         door_tasks_finished(&v, &trace);
         finish_warn_if_outdated(&v, &trace.task);
         if (tasks_hands_in(c->arguments)) {
-            door_result_report_line(c, finish_result_max(&v));
+            door_result_report_line(c, BOARD_TEXT_MAX);
             door_tasks_warn_of_subtasks(&v, &trace.task);
             door_result_warn_if_local(c);
         }
-        if (web_is(c->result, "state", "ready") && !c->raw &&
-            door_board_last_revision(c->door) >= BOARD_ASIDE_REVISION)
+        if (web_is(c->result, "state", "ready") && !c->raw)
             json_object_set_new(
                 c->result, "advice",
                 json_string("It will be handed out again. If it needs a person's decision, take it "
                             "and call coalition_update_task with `question`."));
-        if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
-            json_object_set_new(
-                c->result, "note",
-                json_string(
-                    "The reason was not stored: this board keeps none until it is upgraded."));
         return;
     }
     if (!door_tasks_check_resumed(&v, &earlier, !traced) || door_tasks_confirm(&v, earlier) ||
         !door_tasks_unsent(&v) || !door_tasks_named(&v, &card) ||
         !door_tasks_bytes(c, &s.result, "result", BOARD_TEXT_MAX) ||
-        (s.result.n > BOARD_BODY_MAX && !door_board_need_details(&v, "a result over 16 KiB")) ||
         !door_tasks_attachments(c, &s.attachments) ||
-        (s.attachments.n > 0 && !door_tasks_need_revision(&v, "attachments")) ||
-        (tasks_explains(c, &s) &&
-         !door_board_need_details(&v, s.attachments.n > 0 ? "attachments"
-                                                          : "a reason over 1024 bytes")) ||
         !door_cites_with_tasks(c, &s.cites, door_tasks_posting(&v, card)))
         return;
     door_moves_adopt(c, &card->id, card->fence);
@@ -186,15 +145,5 @@ static void tasks_finish_and_release(struct door_call *c)
     }
 }
 
-/* In 0.2.0 an empty `result` finishes a task. Since 0.3.0 it counts as left out. */
-static void tasks_keep_empty_result(struct door_call *c, const json_t *given)
-{
-    json_t *result = json_object_get(given, "result");
-
-    if (c->rules->keeps_empty_result && !web_has(c->arguments, "outcome") && json_is_string(result))
-        json_object_set(c->arguments, "result", result);
-}
-
 const struct door_tool door_finish_task = {"finish_task", tasks_finish_and_release,
-                                           door_board_traces, .prepare = tasks_keep_empty_result,
-                                           .refresh = door_tasks_refresh};
+                                           door_board_traces, .refresh = door_tasks_refresh};

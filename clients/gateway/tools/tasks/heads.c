@@ -134,19 +134,9 @@ static const struct board_heads_v5 *heads_offline(const struct door_board *v,
 
 /* --- the query -------------------------------------------------------------------------------- */
 
-static enum board_query_tag heads_query_for(uint16_t revision)
-{
-    return revision >= 5   ? board_query_HeadsV5
-           : revision >= 3 ? board_query_HeadsV3
-                           : board_query_Heads;
-}
-
 static void heads_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                            const struct mk_fault *fault)
 {
-    static const struct mk_type *const types[] = {[board_query_Heads] = &board_heads_type,
-                                                  [board_query_HeadsV3] = &board_heads_v3_type,
-                                                  [board_query_HeadsV5] = &board_heads_v5_type};
     struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
     const uint64_t took_ns = mk_now(s->door->loop) - s->asked_ns + 1;
 
@@ -156,12 +146,9 @@ static void heads_answered(struct mk_exec *x, int status, const struct mk_outcom
     s->status = mk_fault_from(&s->fault, status, fault, "%s",
                               fault != NULL ? fault->text : mk_strerror(status));
     s->heads = (struct board_heads_v5){0};
-    if (status != 0 || mk_decode(&s->heads, types[s->asked_for], outcome->answer, NULL, NULL) != 0)
+    if (status != 0 || mk_decode(&s->heads, &board_heads_v5_type, outcome->answer, NULL, NULL) != 0)
         s->heads = (struct board_heads_v5){0};
-    /* The older query says nothing of the newer maps, so its number is asked once more. */
-    if (heads_query_for(s->heads.revision) > s->asked_for)
-        s->answered = --s->asked;
-    else if (s->heads.revision > 0)
+    if (s->heads.revision > 0)
         heads_note_known(s);
     door_wake(s->door);
 }
@@ -175,24 +162,23 @@ struct door_board_state *door_board_state(struct door *d)
     return d->board;
 }
 
-/* A member of the first release refuses the query. Other refusals show again in the copies. */
+/* A refusal shows again in the copies, unless they can be read all the same. */
 static bool heads_was_heard(int status)
 {
-    return status == 0 || status == MK_EMALFORMED || status == MK_EREFUSED || status == MK_ERETIRED;
+    return status == 0 || status == MK_EREFUSED || status == MK_ERETIRED;
 }
 
 static void heads_ask(const struct door_board *v, struct door_board_state *s)
 {
     struct door_call *c = v->call;
-    struct mk_bytes query = mk_encode_in(&c->arena, &board_query_type,
-                                         &(struct board_query){heads_query_for(s->heads.revision)});
+    struct mk_bytes query =
+        mk_encode_in(&c->arena, &board_query_type, &(struct board_query){board_query_HeadsV5});
     int rv;
 
     if (v->quiet && !heads_was_heard(s->status) &&
         mk_now(c->door->loop) - s->asked_ns < DOOR_BOARD_RETRY_MS * MK_MS)
         return;
     s->asked++;
-    s->asked_for = heads_query_for(s->heads.revision);
     s->asked_ns = mk_now(c->door->loop);
     rv = mk_query(v->traces->component->bond, &s->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
     if (rv != 0)
@@ -212,7 +198,7 @@ void door_board_ask_newer(const struct door_board *v)
     const struct door_board_state *s = v->call->door->board;
 
     door_board_ask_again(v->call);
-    if (v->revised && s->heads.traces > v->seq)
+    if (s->heads.traces > v->seq)
         heads_call(v->call)->query = s->answered;
     else if (s->answered < s->asked)
         heads_call(v->call)->query = s->asked;
@@ -250,7 +236,7 @@ static void heads_use_outcome(const struct door_board *v, const struct door_boar
         if (index != NULL)
             *index = mk_max(*index, commits[i].index);
     }
-    if (heads.revision >= 3 && heads.traces > 0 && heads.backlog > 0 && heads.details > 0)
+    if (heads.revision > 0 && heads.traces > 0 && heads.backlog > 0 && heads.details > 0)
         heads_set(c, &heads);
 }
 
@@ -272,7 +258,7 @@ void door_board_skip_query(struct door_call *c)
     struct heads_call *own = heads_call(c);
 
     if (v.traces == NULL || own->has_heads || own->query != 0 || own->must_ask ||
-        !door_board_had_details(c->door) || s->query_ns < FAR_NS ||
+        door_board_last_revision(c->door) == 0 || s->query_ns < FAR_NS ||
         !heads_is_live(&v, BOARD_BACKLOG) || !heads_is_live(&v, BOARD_DETAILS) ||
         !heads_is_live(&v, BOARD_TRACES))
         return;
@@ -324,7 +310,7 @@ uint64_t door_board_least(const struct door_board *v, const struct door_surface 
 
     if (!own->has_heads || !door_before(v->call, own->patience_ms))
         return 0;
-    /* A member of 0.2.0 reports no heads, but the copy must still have this agent's writes. */
+    /* The query was refused, but the copy must still have this agent's writes. */
     if (own->heads.revision == 0 && own->heads.traces == 0 && door_board_newest(s) != NULL)
         return mk_bond_expected(s->component->bond, &door_board_newest(s)->head);
     return heads_of(&own->heads, s);
@@ -335,7 +321,7 @@ bool door_board_is_current(const struct door_board *v)
     static const unsigned surfaces[] = {BOARD_TRACES, BOARD_BACKLOG, BOARD_DETAILS};
     struct heads_call *own = heads_call(v->call);
 
-    if (!own->has_heads || own->unconfirmed || (v->revised && own->heads.revision == 0))
+    if (!own->has_heads || own->unconfirmed || own->heads.revision == 0)
         return false;
     for (size_t i = 0; i < MK_COUNT(surfaces); i++) {
         struct door_surface *s = door_board_surface(v, surfaces[i]);
@@ -377,9 +363,4 @@ void door_board_note_revision(struct door *d, uint16_t revision)
 {
     if (door_board_last_revision(d) == 0)
         door_board_state(d)->heads.revision = revision;
-}
-
-bool door_board_had_details(const struct door *d)
-{
-    return d->board != NULL && d->board->heads.revision >= 3;
 }

@@ -107,8 +107,7 @@ static int held_back_check(const struct door_board *v, bool *ret, const struct b
 bool door_board_find_held_back(struct door_board *v)
 {
     struct mk_buf authors = {0}, ids = {0};
-    const size_t n =
-        v->has_details ? held_back_authors(&authors, door_member_list_all(v->call->door)) : 0;
+    const size_t n = held_back_authors(&authors, door_member_list_all(v->call->door));
     int rv = 0;
 
     for (size_t i = 0; n > 0 && i < v->copy.n; i++) {

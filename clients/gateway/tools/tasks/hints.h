@@ -1,6 +1,6 @@
 /* hints.h - asks a host which tasks to look up.
  *
- * The answer is one host's claim. Hosts of 0.4.0 and earlier refuse these queries. */
+ * The answer is one host's claim.  */
 #ifndef DOOR_TOOLS_TASKS_HINTS_H
 #define DOOR_TOOLS_TASKS_HINTS_H
 

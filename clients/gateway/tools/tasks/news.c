@@ -3,7 +3,6 @@
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/aside.h"
@@ -50,7 +49,7 @@ static bool news_is_me(const struct news *n, const struct mk_opt_peer *peer)
 /* Among the workers of the author's key. A task that was posted without a label belongs to all. */
 static bool news_is_poster(const struct news *n, const struct board_detail *detail)
 {
-    return detail->author.n == 0 || door_scope_includes(n->view->call, detail->author);
+    return detail->author.n == 0 || door_is_own_worker(n->view->call, detail->author);
 }
 
 /* Was the card's `last` this worker's doing? The card names only the key. */
@@ -67,7 +66,7 @@ static bool news_ended_by_me(struct news *n, const struct board_card *card,
 
         n->behind |= r == NULL;
         if (r == NULL || r->kind.tag == board_kind_Outcome)
-            return r == NULL || r->at_ms == 0 || door_scope_includes(n->view->call, r->worker);
+            return r == NULL || r->at_ms == 0 || door_is_own_worker(n->view->call, r->worker);
     }
     return true;
 }
@@ -150,7 +149,7 @@ static const char *news_of_record(const struct news *n, const struct board_recor
     const struct board_edit *edit = &r->kind.u.edited;
 
     if (r->source.some ||
-        (mk_peer_eq(&r->by, n->me) && door_scope_includes(n->view->call, r->worker)))
+        (mk_peer_eq(&r->by, n->me) && door_is_own_worker(n->view->call, r->worker)))
         return NULL;
     if (r->kind.tag != board_kind_Edited)
         return r->kind.tag == board_kind_Note ? "note" : NULL;
@@ -198,7 +197,7 @@ static bool news_has_lost(struct news *n, const struct board_card *card,
         if (r == NULL || r->seq <= n->after)
             break;
         if (r->kind.tag > board_kind_Edited && mk_peer_eq(&r->by, n->me) &&
-            door_scope_includes(n->view->call, r->worker))
+            door_is_own_worker(n->view->call, r->worker))
             return r->kind.tag == board_kind_Outcome &&
                    r->kind.u.outcome.cause.tag == board_cause_Lapsed;
     }
@@ -394,15 +393,15 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     if (!door_board_widen(v))
         return false;
     for (size_t i = 0; i < v->copy.n; i++)
-        if (v->copy.briefs == NULL || v->copy.briefs[i].changed > n.after)
+        if (v->copy.briefs[i].changed > n.after)
             news_gather(&n, &v->copy.cards[i]);
     while ((rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
            done->seq > n.after)
         news_gather(&n, done);
     n.behind |= rv != 0 || door_board_need(v, BOARD_TRACES) == NULL;
-    if (!n.behind && v->has_details)
+    if (!n.behind)
         news_gather_long_done(&n);
-    if (!n.behind && v->has_details && n.newest > n.after)
+    if (!n.behind && n.newest > n.after)
         news_gather_resumed(&n);
     if (v->pending > PENDING_COPY)
         door_board_need(v, BOARD_TIMELINE);

@@ -216,7 +216,7 @@ int door_list_with_archive(struct door_board *v, struct board_page *ret,
 
     /* So that this look-up travels with those of the board. */
     door_archived_tally(v, &(struct board_archive_tally){0}, NULL);
-    if (v->has_archive && board_is_archive_cursor(f->after))
+    if (board_is_archive_cursor(f->after))
         on_board.after = mk_str_of(mk_arena_hex(&v->call->arena, MK_ZERO_ID.b, sizeof next_done.b));
     rv = board_copy_list(&v->copy, ret, &on_board);
     /* The task that the last page has named as the next may have been archived since. */

@@ -65,7 +65,7 @@ static json_t *pages_piece(const struct pager *p, struct mk_bytes text, uint64_t
     }
 }
 
-/* Released clients know no pages, so a text of a length that they could get stays whole. */
+/* Only a long text is divided, and a program gets even that whole. */
 static void pages_put_text(struct pager *p, json_t *io, const char *key, struct mk_opt_blob text,
                            uint64_t *io_offset)
 {

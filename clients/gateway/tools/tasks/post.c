@@ -16,63 +16,20 @@ static bool post_has_links(const json_t *arguments)
            web_has(arguments, "reviewer");
 }
 
-/* What a board needs revision 3 for, or NULL. */
-static const char *post_new_feature(const struct board_create *p)
-{
-    if (p->text.n > BOARD_BODY_MAX)
-        return "a text over 16 KiB";
-    if (p->fields.priority != BOARD_PRIORITY_DEFAULT || p->fields.parent.some ||
-        p->fields.assignee.some || p->fields.reviewer.some)
-        return "priority, parent, assignee, reviewer";
-    return NULL;
-}
-
-static bool post_is_plain(const struct board_create *p)
-{
-    return post_new_feature(p) == NULL && !p->fields.review && p->fields.tags.n == 0 &&
-           p->fields.after.n == 0 && p->attachments.n == 0;
-}
-
-/* A plain post needs nothing of the board but its traces, and is one that revision 0 knows. */
+/* A post without links needs nothing of the board but its traces. */
 static bool tasks_plan(struct door_board *v, struct board_command *ret)
 {
     struct door_call *c = v->call;
     struct board_create p = {door_tasks_nonce(v), door_task_label(v)};
-    const struct board_fields *f = &p.fields;
 
-    v->has_details = door_board_had_details(c->door);
     if (!door_tasks_bytes(c, &p.text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_attachments(c, &p.attachments) || !door_cites_with_tasks(c, &p.cites, NULL) ||
         (post_has_links(c->arguments) && !door_tasks_light_view(v, c)) ||
         !door_tasks_fields(v, &p.fields, &(uint16_t){0}) ||
         !door_tasks_tag_repository(v, &p.fields))
         return false;
-    if (!v->has_details && (!post_is_plain(&p) || mk_str_is(p.worker, BOARD_OWNER_LABEL)) &&
-        !door_tasks_light_view(v, c))
-        return false;
-    if (v->has_details || post_new_feature(&p) != NULL) {
-        *ret = (struct board_command){board_command_Create, .u.create = p};
-        return door_board_need_details(v, post_new_feature(&p)) &&
-               door_aside_name_assignee(v, &ret->u.create.fields.tags);
-    }
-    if (post_is_plain(&p)) {
-        *ret = (struct board_command){board_command_Post, .u.post = {p.nonce, p.text, p.cites}};
-        return true;
-    }
-    *ret =
-        (struct board_command){board_command_Plan, .u.plan = {p.nonce, p.text, p.cites, f->after,
-                                                              f->tags, f->review, p.attachments}};
-    return door_tasks_need_revision(v, "after, tags, review, attachments");
-}
-
-/* Released programs can post such a task, so it is not refused. */
-static void post_warn_if_blank(struct door_call *c, const struct board_card *card)
-{
-    if (c->result != NULL && card->attachments.n == 0 &&
-        mk_str_trim(web_get_str(c->arguments, "text")).n == 0)
-        json_object_set_new(c->result, "warning",
-                            json_string("Its text is blank. Give it one with "
-                                        "coalition_update_task, or cancel it."));
+    *ret = (struct board_command){board_command_Create, .u.create = p};
+    return door_aside_name_assignee(v, &ret->u.create.fields.tags);
 }
 
 static void tasks_posted(struct door_call *c)
@@ -91,7 +48,6 @@ static void tasks_posted(struct door_call *c)
                                   MK_HEX(&card->id));
         door_tasks_report_repository(&v, card);
         door_withheld_warn_of_bad_date(c, card->tags);
-        post_warn_if_blank(c, card);
     } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
         const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */
 
@@ -127,13 +83,15 @@ static void tasks_post(struct door_call *c)
     door_tasks_send(&v, &id, &command, NULL);
 }
 
-static void post_add_references(struct door_call *c, const json_t *given)
+static void post_prepare(struct door_call *c, const json_t *given)
 {
     (void)given;
+    if (mk_str_trim(web_get_str(c->arguments, "text")).n == 0 &&
+        json_array_size(json_object_get(c->arguments, "attachments")) == 0)
+        door_fail(c, "argument", "text: it is blank; say what is to be done");
     if (json_array_size(c->request->references) > 0)
         json_object_set(c->arguments, DOOR_REFERENCES, c->request->references);
 }
 
 const struct door_tool door_post_task = {"post_task", tasks_post, door_board_traces,
-                                         .prepare = post_add_references,
-                                         .refresh = door_tasks_refresh};
+                                         .prepare = post_prepare, .refresh = door_tasks_refresh};

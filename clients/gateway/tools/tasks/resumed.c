@@ -6,8 +6,6 @@
  * ended none, and the task is then reported as ready once more. */
 #include "gateway/tools/tasks/withheld.h"
 
-#include "gateway/calls/scope.h"
-
 #include <string.h>
 
 #define RESUMED_TABLE(F, S) \
@@ -21,7 +19,7 @@ static bool resumed_by_edit(const struct door_board *v, const struct board_recor
     const struct board_edit *edit = &r->kind.u.edited;
 
     if (r->kind.tag != board_kind_Edited ||
-        (mk_peer_eq(&r->by, &v->call->door->key.peer) && door_scope_includes(v->call, r->worker)))
+        (mk_peer_eq(&r->by, &v->call->door->key.peer) && door_is_own_worker(v->call, r->worker)))
         return false;
     if (board_postponed_until(edit->from.tags) > r->at_ms &&
         board_postponed_until(edit->to.tags) <= r->at_ms)

@@ -24,7 +24,7 @@ static bool review_check_state(const struct door_board *v, const struct board_ca
         door_advise(v->call, "Its worker has not finished yet. coalition_wait reports the result.");
     else if (cause == board_cause_Accepted &&
              board_stage_at(card, v->copy.now_ms) != board_stage_Held &&
-             card->stage.tag != board_stage_Cancelled && v->has_archive)
+             card->stage.tag != board_stage_Cancelled)
         door_advise(v->call, "Nobody works on it. To mark it as done, use the verdict close.");
     return false;
 }
@@ -34,12 +34,7 @@ static bool review_check_closable(const struct door_board *v, const struct board
     const enum board_stage_tag stage = board_stage_at(card, v->copy.now_ms);
     struct door_call *c = v->call;
 
-    if (!v->has_archive) {
-        door_fail(c, "refused",
-                  "close: the board offers that once all of its hosts are upgraded from 0.4.0 or "
-                  "earlier");
-        door_advise(c, "Take the task by name and finish it instead.");
-    } else if (stage == board_stage_Held) {
+    if (stage == board_stage_Held) {
         door_tasks_refuse(v, card, "only a task that nobody holds can be closed");
         if (!door_task_is_mine(v, card))
             door_advise(c, "Its worker can finish it or give it back. Tell them in a note.");
@@ -68,31 +63,7 @@ static void review_close(const struct door_board *v, const struct board_card *ca
         door_tasks_send(v, &card->id, &command, card);
 }
 
-/* The commands of a board before revision 3. */
-static bool review_earlier_verdict(const struct door_board *v, struct board_command *ret,
-                                   const struct board_card *card, enum board_cause_tag cause)
-{
-    const struct board_fail verdict = {card->id, card->fence,
-                                       web_get_str(v->call->arguments, "text")};
-    const bool redo = cause == board_cause_Redo, failed = card->stage.tag == board_stage_Failed;
-
-    if (cause == board_cause_Cancelled) {
-        *ret = (struct board_command){board_command_Cancel, .u.cancel = {card->id, verdict.reason}};
-        if (verdict.reason.n <= BOARD_REASON_MAX && card->stage.tag != board_stage_Cancelled)
-            return door_tasks_need_revision(v, "cancel");
-    } else if (redo && failed) {
-        *ret = (struct board_command){board_command_Release, .u.release = {card->id}};
-    } else {
-        *ret = (struct board_command){redo ? board_command_Redo : board_command_Accept,
-                                      .u.accept = verdict};
-    }
-    if (redo && !failed && card->stage.tag >= board_stage_Done)
-        return door_board_need_details(v, "reopening");
-    return !tasks_verdict_explains(card, verdict.reason) ||
-           door_board_need_details(v, "a text over 1024 bytes, or for a task that has ended");
-}
-
-/* From revision 3 on, the board decides who may review. */
+/* The board decides who may review. */
 static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
                           const struct board_card *card)
 {
@@ -102,14 +73,9 @@ static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
         : web_is(c->arguments, "verdict", "redo") ? board_cause_Redo
                                                   : board_cause_Accepted;
 
-    if (!v->has_details && cause != board_cause_Cancelled &&
-        !mk_peer_eq(&card->author, &c->door->key.peer))
-        return door_fail(c, "refused", "task: only its author may review it");
     /* Anybody else learns first whether they may, as the board checks that before the state. */
     if (mk_peer_eq(&card->author, &c->door->key.peer) && !review_check_state(v, card, cause))
         return false;
-    if (!v->has_details)
-        return review_earlier_verdict(v, ret, card, cause);
     *ret = (struct board_command){
         board_command_Conclude,
         .u.conclude = {

@@ -155,7 +155,8 @@ static void search_rank(const struct search *s, struct hit *io, const struct boa
 
 /* Counts and ranks a task that has all words. False: the filter excludes it. */
 static bool search_admit(const struct search *s, struct board_copy copy,
-                         const struct board_filter *f, struct hit *io, size_t *io_counts)
+                         const struct board_filter *f, struct hit *io, size_t *io_counts,
+                         size_t *io_withheld)
 {
     const struct board_card *card;
     struct mk_arena arena = {0};
@@ -165,11 +166,13 @@ static bool search_admit(const struct search *s, struct board_copy copy,
     if (board_copy_find(&copy, &card, &io->task, sizeof io->task) == 0 &&
         board_filter_passes(&copy, f, card)) {
         const enum board_stage_tag stage = board_copy_stage(&copy, card);
+        const bool withheld = stage != board_stage_at(card, copy.now_ms);
         const struct board_detail detail = board_copy_detail(&copy, &card->id);
 
         io_counts[stage]++;
+        *io_withheld += withheld;
         search_rank(s, io, card, &detail, stage);
-        admitted = (f->stages & 1u << stage) != 0;
+        admitted = board_filter_has_stage(f, stage, withheld);
     }
     mk_arena_done(&arena);
     return admitted;
@@ -182,7 +185,7 @@ struct search_state {
     struct door_scan scan;
     struct mk_buf hits; /* at least the best `wanted` */
     size_t wanted, total;
-    size_t counts[BOARD_STAGES];
+    size_t counts[BOARD_STAGES], withheld;
     bool ranked; /* the board's hits are among them, and all are in order */
 
     const struct search *search; /* these two are lent for the step */
@@ -276,7 +279,7 @@ static void search_add_board(struct search *s, struct search_state *x,
         if (i + 1 < n && mk_id_eq(&hits[i].task, &hits[i + 1].task)) {
             hits[i + 1].words |= hits[i].words;
         } else if (hits[i].words == s->all &&
-                   search_admit(s, *copy, x->filter, &hits[i], x->counts)) {
+                   search_admit(s, *copy, x->filter, &hits[i], x->counts, &x->withheld)) {
             mk_buf_put(&x->hits, &hits[i], sizeof *hits);
             x->total++;
         }
@@ -323,7 +326,10 @@ static bool search_fill(const struct door_board *v, struct board_page *ret,
     struct mk_id *ids = mk_arena_take(a, x->filter->limit * sizeof *ids);
 
     *ret = (struct board_page){mk_arena_take(a, x->filter->limit * sizeof(struct board_card *)),
-                               .total = x->total, .counts_done = true, .left_out = x->scan.left_out,
+                               .total = x->total,
+                               .counts_done = true,
+                               .withheld = x->withheld,
+                               .left_out = x->scan.left_out,
                                .unavailable = x->scan.unavailable};
     memcpy(ret->counts, x->counts, sizeof ret->counts);
     for (size_t i = 0; i < n; i++)
@@ -339,8 +345,6 @@ bool door_board_search(struct door_board *v, struct board_page *ret, const struc
     struct search s = {0};
     uint64_t from = 0;
 
-    if (!door_board_need_details(v, "query"))
-        return false;
     s.n = board_words_split(s.words, WORDS_MAX, f->query);
     s.all = (1u << s.n) - 1;
     if (s.n == 0)

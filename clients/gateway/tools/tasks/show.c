@@ -1,7 +1,6 @@
 /* show.c - how tasks are shown: rows, and the tool `tasks` (tasks.h). */
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/aside.h"
@@ -23,12 +22,15 @@ json_t *door_task_name(const struct board_card *card)
     return json_string(board_name(&card->id, card->name_bytes).text);
 }
 
+/* The owner's page lists withheld tasks among the blocked ones, with their reasons. */
 const char *door_task_state(const struct door_board *v, const struct board_card *card)
 {
-    const enum board_stage_tag stage = door_task_stage(v, card); /* it fetches the ancestors */
+    const enum board_stage_tag stage = door_task_stage(v, card);
 
-    return board_stage_names[v->copy.lists_withheld_as_open ? board_stage_at(card, v->copy.now_ms)
-                                                            : stage];
+    return stage != board_stage_at(card, v->copy.now_ms) && v->call->tool != &door_page_view &&
+                   v->call->tool != &door_page_task
+               ? BOARD_WITHHELD
+               : board_stage_names[stage];
 }
 
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words)
@@ -86,9 +88,8 @@ struct mk_str door_task_label(const struct door_board *v)
 bool door_task_label_is_own(const struct door_board *v, const struct board_card *card,
                             const struct board_opt_label *claim)
 {
-    return !claim->some ||
-           door_scope_includes(
-               v->call, door_moves_claimant(v->call->door, &card->id, card->fence, claim->v));
+    return !claim->some || door_is_own_worker(v->call, door_moves_claimant(v->call->door, &card->id,
+                                                                           card->fence, claim->v));
 }
 
 bool door_task_is_mine(const struct door_board *v, const struct board_card *card)
@@ -98,9 +99,7 @@ bool door_task_is_mine(const struct door_board *v, const struct board_card *card
     if (!board_is_worker(card, &v->call->door->key.peer))
         return false;
     detail = board_copy_detail(&v->copy, &card->id);
-    return !detail.worker.some ||
-           door_scope_has_claim(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
-                                                             detail.worker.v));
+    return door_task_label_is_own(v, card, &detail.worker);
 }
 
 struct mk_str door_task_label_for(const struct door_board *v, const struct board_card *card)
@@ -237,12 +236,9 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
     door_mark(d, row, "by", &card->author);
     door_mark_optional(d, row, "worker", &card->worker);
     if (stage == board_stage_Held || stage == board_stage_Submitted)
-        web_set_number(row, "minutes_left",
-                       (mk_sub_sat(card->until_ms, v->copy.now_ms) + COA_MINUTE_MS / 2) /
-                           COA_MINUTE_MS);
-    /* Released clients need a number there, and the board writes "never" as a century. */
-    if (stage == board_stage_Submitted && card->until_ms > v->copy.now_ms + COA_DAY_MS * 365 * 50)
-        json_object_set_new(row, "no_deadline", json_true());
+        json_object_set_new(
+            row, "minutes_left",
+            door_time_left(mk_sub_sat(card->until_ms, v->copy.now_ms), COA_MINUTE_MS));
     if (worked && detail.worker.some && board_label_is_valid(detail.worker.v))
         json_object_set_new(
             row, "worker_label",
@@ -278,7 +274,7 @@ static bool show_shares_label(const void *arg, const struct board_card *card, st
 {
     const struct door_call *c = arg;
 
-    return door_scope_includes(c, door_moves_claimant(c->door, &card->id, card->fence, label));
+    return door_is_own_worker(c, door_moves_claimant(c->door, &card->id, card->fence, label));
 }
 
 /* --- one task --------------------------------------------------------------------------------- */
@@ -362,8 +358,6 @@ static json_t *show_header(struct door_board *v, const struct board_card *card,
         json_object_update_new(task,
                                json_pack("{s:o*,s:o*}", "result", result, "result_attachments",
                                          show_attachments(card->result.v.attachments)));
-    if (texts.uncertified)
-        json_object_set_new(task, "uncertified", json_true());
     if (texts.body.some)
         json_object_del(words, "title");
     if (!texts.body.some || texts.result.some != card->result.some)
@@ -405,8 +399,7 @@ static bool show_read_bounds(const struct door_board *v, struct board_filter *io
         io->priority_below = (unsigned)web_get_number(c->arguments, "priority") + 1;
     if (since.n > 0 && !board_parse_day(&io->since_ms, since))
         return door_fail(c, "argument", "since: a valid date as YYYY-MM-DD");
-    return (io->priority_below == 0 && since.n == 0) ||
-           door_board_need_details(v, "priority, since");
+    return true;
 }
 
 /* The filter borrows from the call. */
@@ -419,8 +412,7 @@ static bool show_read_filter(struct door_board *v, struct board_filter *ret)
     struct mk_opt_id *parent = mk_arena_take(&c->arena, sizeof *parent);
 
     if (!door_board_task_argument(v, parent, "parent") ||
-        !door_board_member_argument(v, assignee, "assignee") ||
-        ((parent->some || assignee->some) && !door_board_need_details(v, "parent, assignee")))
+        !door_board_member_argument(v, assignee, "assignee"))
         return false;
     *ret = (struct board_filter){.tag = web_get_str(c->arguments, "tag"),
                                  .after = web_get_str(c->arguments, "after"),
@@ -438,6 +430,7 @@ static bool show_read_filter(struct door_board *v, struct board_filter *ret)
     board_filter_by_word(
         ret, state.n > 0 ? state : mk_str_of(query.n > 0 || parent->some ? "all" : "open"),
         &c->door->key.peer);
+    ret->omits_withheld = mk_str_is(state, board_stage_names[board_stage_Blocked]);
     door_aside_filter_worker(c, ret);
     return show_read_bounds(v, ret);
 }
@@ -495,9 +488,12 @@ static void show_list(struct door_board *v)
     if (rows == NULL)
         return;
     counts = json_object();
+    page.counts[board_stage_Blocked] -= page.withheld;
     for (unsigned i = 0; i < BOARD_STAGES; i++)
         if (page.counts[i] > 0 && (i != board_stage_Done || page.counts_done))
             web_set_number(counts, board_stage_names[i], page.counts[i]);
+    if (page.withheld > 0)
+        web_set_number(counts, BOARD_WITHHELD, page.withheld);
     c->result =
         json_pack("{s:o,s:I,s:o,s:s*,s:b}", "counts", counts, "total", (json_int_t)page.total,
                   "items", rows, "next", page.next, "more", page.next != NULL);

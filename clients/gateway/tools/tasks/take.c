@@ -3,7 +3,6 @@
 
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/table.h"
@@ -19,7 +18,6 @@
 
 /* Some clients fill in the default of `minutes`, so it counts as asking for no certain time. */
 #define DEFAULT_CLAIM_MS (10 * COA_MINUTE_MS)
-#define RENEWALS_PER_LEASE 3u
 #define TAKE_RETRY_MS 1000u   /* until a waiting call tries again the tasks that it has lost */
 #define TAKE_EXPLAIN_MS 1000u /* for which advice may wait for a copy of the backlog */
 
@@ -63,27 +61,6 @@ uint64_t door_take_claim_ms(const struct door_call *c)
     return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
 }
 
-/* As in 0.2.0: the claim lasts one lease, and is renewed while its client is connected. */
-static bool tasks_is_tied(const struct door_call *c)
-{
-    return c->rules->ties_claims && !c->request->from_shell;
-}
-
-/* Is the claim extended while its worker is there? A caller that is no worker relies on its claim
- * to run out if it hangs. */
-static bool tasks_is_kept(const struct door_call *c)
-{
-    return door_take_claim_ms(c) == DEFAULT_CLAIM_MS &&
-           (door_worker(c)[0] != '\0' || door_scope_rules(c)->keeps_unlabelled_claims);
-}
-
-/* Does taking one's own task ask for more time? In 0.2.0 it is refused, so that only one of an
- * agent's workers gets the task. */
-static bool tasks_may_extend(const struct door_call *c)
-{
-    return !c->rules->refuses_own_task || door_extra(c, "extend") != NULL;
-}
-
 /* May a claim of this call be on its way, or be committed? Not after it was lost. */
 static bool tasks_is_claiming(const struct door_call *c)
 {
@@ -111,29 +88,6 @@ static struct mk_ids tasks_to_skip(struct door_call *c)
     return (struct mk_ids){(const void *)mk_arena_keep(&c->arena, &ids).p, n};
 }
 
-static bool tasks_is_skipped(struct door_call *c, const struct board_card *card)
-{
-    const struct mk_ids skipped = tasks_to_skip(c);
-
-    for (size_t i = 0; i < skipped.n; i++) {
-        if (mk_id_eq(&skipped.v[i], &card->id))
-            return true;
-    }
-    return false;
-}
-
-/* "bob until DATE"; lent for the step. */
-static const char *tasks_member_until(struct door_call *c, const struct mk_peer *peer, uint64_t ms)
-{
-    json_t *name = door_name_of(c->door, peer);
-    char date[MK_DATE_TEXT];
-    const char *text = mk_arena_printf(&c->arena, "%s until %s", web_str(name).p,
-                                       mk_date_text(ms / COA_SECOND_MS, date));
-
-    json_decref(name);
-    return text;
-}
-
 /* `untrusted` has the reason in the form in which the board refuses a claim. */
 static void tasks_refuse_claim(const struct door_board *v, const struct board_card *card)
 {
@@ -149,10 +103,10 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
         reason = json_string("parked: this task has failed; its author may release it");
     door_tasks_refuse(v, card, "it cannot be taken");
     if (card->stage.tag == board_stage_Held)
-        door_advise(v->call,
-                    mk_arena_printf(&v->call->arena, "%s It is held by %s.",
-                                    web_get_text(json_object_get(v->call->result, "error"), "next"),
-                                    tasks_member_until(v->call, &card->worker.v, card->until_ms)));
+        json_object_update_new(json_object_get(v->call->result, "error"),
+                               json_pack("{s:o,s:I}", "held_by",
+                                         door_name_of(v->call->door, &card->worker.v), "until_ms",
+                                         (json_int_t)card->until_ms));
     json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
     if (reason != NULL) {
         door_blame(v->call, MK_CAUSE_RULE);
@@ -199,8 +153,7 @@ static const char *tasks_advice_on_kept(struct door_call *c, const struct board_
     struct take_state *s = take_state(c);
     struct door_board v;
 
-    if (n->restricted == 0 || n->blocked == n->withheld ||
-        door_board_last_revision(c->door) < BOARD_ASIDE_REVISION)
+    if (n->restricted == 0 || n->blocked == n->withheld)
         return "";
     if (s->explain_by_ms == 0)
         s->explain_by_ms =
@@ -215,35 +168,30 @@ static const char *tasks_advice_on_kept(struct door_call *c, const struct board_
             continue;
         member = board_copy_detail(&v.copy, &card->id).assignee.v;
         if (!mk_peer_eq(&member, &c->door->key.peer) && door_task_count_blocked(&v, card) > 0)
-            return mk_arena_printf(
-                &c->arena,
-                " %s blocks other tasks, and is kept for %s. Ask that member to continue, or ask "
-                "your owner whether to take it over with `task`.",
-                board_copy_name(&v.copy, &card->id).text,
-                tasks_member_until(c, &member, board_kept_until(card->tags)));
+            return mk_arena_printf(&c->arena,
+                                   " %s blocks other tasks, and is kept for its assignee until %s. "
+                                   "Ask that member to continue, or ask "
+                                   "your owner whether to take it over with `task`.",
+                                   board_copy_name(&v.copy, &card->id).text,
+                                   mk_date_text(board_kept_until(card->tags) / COA_SECOND_MS,
+                                                (char[MK_DATE_TEXT]){0}));
     }
     return "";
 }
 
 void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
-    /* `tasks` calls blocked and held tasks open too, but released programs look for these words. */
-    const char *none =
-        c->request != NULL && c->request->brief ? "none is ready for you" : "none is open";
     const char *kept = tasks_advice_on_kept(c, n);
 
     if (kept == NULL)
         return;
-    door_fail(
-        c, "not_found", "task: %s%s; %u %s blocked%s, %u held, %u in review%s%s%s", none,
-        web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked,
-        n->blocked == 1 ? "is" : "are",
-        n->withheld > 0
-            ? mk_arena_printf(&c->arena, " (%u postponed or under a stopped epic)", n->withheld)
-            : "",
-        n->held, n->review, tasks_count_if_any(c, n->restricted, "assigned or with open subtasks"),
-        tasks_count_if_any(c, n->elsewhere, "for other repositories"),
-        tasks_count_if_any(c, n->held_back, "held back after a removal"));
+    door_fail(c, "not_found",
+              "task: none is ready for you%s; %u blocked%s, %u held, %u in review%s%s%s",
+              web_has(c->arguments, "tags") ? " with one of these tags" : "",
+              n->blocked - n->withheld, tasks_count_if_any(c, n->withheld, "withheld"), n->held,
+              n->review, tasks_count_if_any(c, n->restricted, "assigned or with open subtasks"),
+              tasks_count_if_any(c, n->elsewhere, "for other repositories"),
+              tasks_count_if_any(c, n->held_back, "held back after a removal"));
     door_advise(c, mk_arena_printf(&c->arena, "%s%s", tasks_advice_for_none(c, n), kept));
     json_object_set_new(json_object_get(c->result, "error"), "none_ready", json_true());
 }
@@ -310,32 +258,18 @@ static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json
     return shown;
 }
 
-/* Makes this act the only one that renews the claim, if the claim needs renewals. */
+/* Makes this act the only one that watches the claim. */
 static void tasks_plan_renewals(const struct door_board *v, const struct board_card *card)
 {
     struct door_call *c = v->call;
-    uint64_t due = mk_wall_ms(c->door->loop) + door_take_claim_ms(c);
 
     mk_list_each_of (struct door_call, other, &c->door->calls, node) {
         if (other->is_duty && other->tool == c->tool && other->result == NULL &&
             web_is(other->record, "task", MK_HEX(&card->id)) &&
-            web_get_number(other->record, "fence") == card->fence) {
-            if (!door_claim_is_watched(other->record))
-                due = mk_max(due, web_get_number(other->record, "due"));
+            web_get_number(other->record, "fence") == card->fence)
             other->result = json_object();
-        }
     }
-    if (tasks_is_tied(c)) {
-        json_object_set_new(c->record, "client", door_client_of(c->request));
-        if (c->raw)
-            json_object_set_new(c->result, "compatibility", json_string("0.2"));
-    }
-    if (tasks_is_tied(c) || !v->revised) {
-        web_set_number(c->record, "due", due);
-        web_set_number(c->record, "fence", card->fence);
-    } else if (!c->rules->ties_claims) {
-        door_claim_watch(v, card, v->has_details && tasks_is_kept(c) ? DEFAULT_CLAIM_MS : 0);
-    }
+    door_claim_watch(v, card, door_take_claim_ms(c) == DEFAULT_CLAIM_MS ? DEFAULT_CLAIM_MS : 0);
 }
 
 /* The part of the text that the first page has. The task's ref leads only to its first text. */
@@ -399,10 +333,9 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
         return;
     }
     door_task_keep_taken(v, card, details, page);
-    c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
+    c->result = json_pack("{s:o,s:o,s:O}", "task", door_task_name(card), "by",
                           door_name_of(c->door, &card->author), "minutes",
-                          json_object_get(c->arguments, "minutes"), "uncertified",
-                          texts->uncertified ? json_true() : NULL);
+                          json_object_get(c->arguments, "minutes"));
     door_mark(c->door, c->result, "by", &card->author);
     json_object_del(details, "updated"); /* by this claim */
     json_object_update_new(c->result, details);
@@ -429,18 +362,10 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
 
 static void tasks_claim(struct door_board *v, const struct board_card *card)
 {
-    struct board_command command = {board_command_Take,
-                                    .u.take = {card->id, door_take_claim_ms(v->call)}};
-    const bool leased = !v->revised || tasks_is_tied(v->call);
+    const struct board_command command = {
+        board_command_Start,
+        .u.start = {card->id, door_task_label_for(v, card), door_take_claim_ms(v->call)}};
 
-    if (leased && door_tasks_holds(v, card) && tasks_may_extend(v->call))
-        command = (struct board_command){board_command_Renew, .u.renew = {card->id, card->fence}};
-    else if (leased)
-        command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
-    else if (v->has_details)
-        command = (struct board_command){
-            board_command_Start,
-            .u.start = {card->id, door_task_label_for(v, card), door_take_claim_ms(v->call)}};
     door_tasks_send(v, &card->id, &command, card);
 }
 
@@ -544,56 +469,13 @@ static void tasks_take(struct door_call *c)
     if (card->stage.tag != board_stage_Open && !door_board_confirm(c))
         return;
     door_moves_adopt(c, &card->id, card->fence);
-    if (!c->resumed && !tasks_may_extend(c) &&
-        (tasks_is_skipped(c, card) ||
-         (door_tasks_holds(&v, card) && board_stage_at(card, v.copy.now_ms) == board_stage_Held)))
-        door_fail(c, "stale", "task: you hold it already");
-    else if (c->resumed || door_tasks_holds(&v, card) ||
-             board_stage_at(card, v.copy.now_ms) == board_stage_Open)
+    if (c->resumed || door_tasks_holds(&v, card) ||
+        board_stage_at(card, v.copy.now_ms) == board_stage_Open)
         tasks_claim(&v, card);
     else if (card->stage.tag >= board_stage_Done || !tasks_may_wait(c))
         tasks_refuse_claim(&v, card);
 }
 
-/* Renews a claim of one lease until `due`. A claim that is tied to a client is then given back. Any
- * other is left to run out, since a late result counts until somebody else claims. */
-static void tasks_hold(struct door_call *c)
-{
-    const struct board_fenced held = {web_get_id(c->record, "task"),
-                                      (uint32_t)web_get_number(c->record, "fence")};
-    const struct door_board v = {c, door_board_traces(c->door)};
-    const struct door_surface *tasks = v.traces != NULL ? door_board_need(&v, BOARD_TASKS) : NULL;
-    const json_t *client = json_object_get(c->record, "client");
-    const bool wanted = client == NULL || c->door->is_connected(c->door->share, client);
-    const bool over = mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due");
-    const struct board *terms;
-    struct board_task task = {0};
-    struct mk_bytes value;
-
-    if (c->result == NULL &&
-        (v.traces == NULL || (over && (client == NULL || c->status == MK_EREFUSED)) ||
-         mk_fault_is(&c->fault, "done") || mk_fault_is(&c->fault, "task")))
-        c->result = json_object();
-    if (tasks == NULL || c->result != NULL)
-        return;
-    terms = v.traces->component->organism->content;
-    /* The copy may not show the claim yet. */
-    if (mk_archive_get(door_present(tasks), MK_ID_BYTES(&held.task), &value) == 0 &&
-        mk_decode(&task, &board_task_type, value, NULL, NULL) == 0 &&
-        (task.fence > held.fence ||
-         (task.fence == held.fence && task.state.tag != board_state_Held)))
-        c->result = json_object();
-    else if ((over || wanted) && door_every(c, terms->lease / RENEWALS_PER_LEASE))
-        door_send(c, v.traces->component, &board_command_type,
-                  &(struct board_command){over ? board_command_Release : board_command_Renew,
-                                          .u.renew = held});
-}
-
-static void tasks_duty(struct door_call *c)
-{
-    (door_claim_is_watched(c->record) ? door_claim_duty : tasks_hold)(c);
-}
-
 const struct door_tool door_take_task = {
-    "take_task",     tasks_take, door_board_traces, tasks_duty, .refresh = door_tasks_refresh,
+    "take_task",     tasks_take, door_board_traces, door_claim_duty, .refresh = door_tasks_refresh,
     .acquires = true};

@@ -394,7 +394,7 @@ static bool next_has_revision(const struct door_board *v)
         c->queried = false;
         c->status = 0;
     }
-    s->declined = door_board_last_revision(c->door) < 5;
+    s->declined = door_board_last_revision(c->door) == 0;
     return true;
 }
 
@@ -411,8 +411,7 @@ bool door_take_next(struct door_call *c)
         return true;
     /* A person confirms the claim of a certain task, and ClaimNext gives no postponed one. */
     if (c->record == NULL && !s->began)
-        s->declined = c->rules->chooses_task_locally ||
-                      door_follow_part(c->door, v.traces, DOOR_HEAD) == NULL ||
+        s->declined = door_follow_part(c->door, v.traces, DOOR_HEAD) == NULL ||
                       door_act_needs_consent(c) || door_withheld_are_asked_for(c);
     if (c->record == NULL && !s->began && !s->declined && !next_has_revision(&v))
         return true;

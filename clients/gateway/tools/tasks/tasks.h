@@ -6,7 +6,6 @@
  *   find.c     which task a name means
  *   short_ids.c  the same for a short id, without the copies
  *   hints.c    asking a host which tasks to look up
- *   first.c    cards for a board at revision 0, which publishes none
  *   cards.c    the decoded backlog
  *   held_back.c  tasks that a removal holds back
  *   withheld.h postponed tasks, and the subtasks of stopped epics
@@ -45,15 +44,11 @@ struct door_board {
     struct door_call *call;
     struct door_surface *traces;
     const struct board_content *terms;
-    bool revised;            /* false: it works by revision 0, without plans and timed claims */
-    bool has_details;        /* it works by revision 3 */
-    bool has_roles;          /* and by revision 4 */
-    bool has_archive;        /* and by revision 5 */
-    uint64_t seq;            /* the copies have all that happened up to this trace */
-    struct board_copy copy;  /* lent for the step; it points to this view */
-    bool quiet;              /* of door_board_peek() */
-    bool skips_ready;        /* door_board_news() then leaves out "ready" */
-    struct mk_ids held_back; /* sorted; lent for the step */
+    uint64_t seq;                        /* the copies have all that happened up to this trace */
+    struct board_copy copy;              /* lent for the step; it points to this view */
+    bool quiet;                          /* of door_board_peek() */
+    bool skips_ready;                    /* door_board_news() then leaves out "ready" */
+    struct mk_ids held_back;             /* sorted; lent for the step */
     struct door_archived *archived;      /* the archived tasks that the step has loaded */
     const struct board_context *context; /* that came with a claim, or NULL; lent for the step */
     bool light;
@@ -68,7 +63,7 @@ struct door_surface *door_board_traces(const struct door *d);
 bool door_board_view(struct door_board *ret, struct door_call *c);
 /** The same, but it never fails the call: for tools that have more to tell than the board. */
 bool door_board_peek(struct door_board *ret, struct door_call *c);
-/** The light forms of both, for calls about single tasks. Before revision 3 they give a full view.
+/** The light forms of both, for calls about single tasks.
  * The task of the argument `task` is looked up while the board is asked. */
 bool door_board_light_view(struct door_board *ret, struct door_call *c);
 bool door_board_light_peek(struct door_board *ret, struct door_call *c);
@@ -121,7 +116,7 @@ void door_board_forget_miss(struct door_call *c);
 
 /** As board_stage_at(), but a withheld task is Blocked. It may raise `pending`. */
 enum board_stage_tag door_task_stage(const struct door_board *v, const struct board_card *card);
-/** Its short id, given; and one of board_stage_names. */
+/** Its short id, given; and one of board_stage_names, or "withheld". */
 json_t *door_task_name(const struct board_card *card);
 const char *door_task_state(const struct door_board *v, const struct board_card *card);
 /** {task, state, by, worker?, waits_for?, stuck?, minutes_left?, last?, attempts_left?,
@@ -168,10 +163,6 @@ uint16_t door_board_last_revision(const struct door *d);
 void door_board_note_revision(struct door *d, uint16_t revision);
 /** Starts to fetch the messages that the first page of a task searches. */
 void door_task_prefetch_messages(struct door *d);
-/** Was the board at revision 3 when it last answered? */
-bool door_board_had_details(const struct door *d);
-/** Fails the call unless v->has_details. */
-bool door_board_need_details(const struct door_board *v, const char *what);
 /** door_board_list() of a filter with a query. */
 bool door_board_search(struct door_board *v, struct board_page *ret, const struct board_filter *f);
 /** The member or task that an argument names; none for "", "none" or no argument. */
@@ -189,9 +180,6 @@ void door_board_await_command(struct door_call *c);
 void door_board_skip_query(struct door_call *c);
 /** Call this before reporting anything from such a view. False: the query is sent after all. */
 bool door_board_confirm(struct door_call *c);
-/** The cards of all tasks, done ones too; lent from a. */
-struct board_card *door_board_first_cards(size_t *ret_n, const struct door_surface *tasks,
-                                          const struct door_surface *traces, struct mk_arena *a);
 /** A trace that is held; lent for the step. An erased one is an empty mark of the zero task. */
 bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint64_t seq);
 /** Have all copies of the board reached the heads that a host last named, and none gone beyond? */
@@ -208,7 +196,6 @@ void door_board_close(struct door *d);
 /** A task's text and result, as far as they are kept. */
 struct door_task_texts {
     struct mk_opt_blob body, result;
-    bool uncertified; /* the body is one member's word, since revision 0 publishes no hash of it */
 };
 /** From the traces, else by door_query() and checked against the card. Long ones come from the
  * maps. */

@@ -25,21 +25,6 @@ static void texts_offer_trace(const struct door_board *v, struct mk_opt_blob *io
         texts_offer(io, hash, trace.body);
 }
 
-/* At revision 0 a member has only the one or the other, in an entry. */
-static struct board_texts texts_answered(const struct door_board *v)
-{
-    struct door_call *c = v->call;
-    const struct mk_bytes answer = mk_buf_bytes(&c->answer);
-    struct board_texts texts = {0};
-    struct board_entry e;
-
-    if (v->revised && mk_decode(&texts, &board_texts_type, answer, NULL, NULL) != 0)
-        return (struct board_texts){0};
-    if (!v->revised && mk_decode(&e, &board_entry_type, answer, NULL, NULL) == 0)
-        *(e.task.state.tag == board_state_Done ? &texts.result : &texts.body) = e.body;
-    return texts;
-}
-
 struct texts_state {
     uint64_t seq; /* of the card whose texts were last queried */
 };
@@ -80,19 +65,16 @@ static bool texts_query(const struct door_board *v, struct door_task_texts *ret,
     if (!c->queried || texts_state(c)->seq != card->seq) {
         texts_state(c)->seq = card->seq;
         door_query(c, v->traces->component, &board_query_type,
-                   &(struct board_query){v->revised ? board_query_Texts : board_query_Show,
-                                         .u.show = {card->id}});
+                   &(struct board_query){board_query_Texts, .u.show = {card->id}});
         return false;
     }
     if (c->status != 0)
         return door_fail_by(c, v->traces->component, c->status, &c->fault);
-    said = texts_answered(v);
+    if (mk_decode(&said, &board_texts_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
+        said = (struct board_texts){0};
     texts_offer(&ret->body, &card->text, said.body);
     if (card->result.some)
         texts_offer(&ret->result, result, said.result);
-    ret->uncertified = !v->revised && !ret->body.some && said.body.n > 0;
-    if (ret->uncertified)
-        ret->body = (struct mk_opt_blob){true, said.body};
     return true;
 }
 

@@ -1,7 +1,7 @@
 /* titles.c - titles of equal length in every script (tasks.h).
  *
  * A card has 80 bytes of a task's first line, which are only 40 Cyrillic letters or 26 Chinese
- * ones. Released readers decode cards, so the rest comes from the task's text. */
+ * ones. A card's layout is fixed, so the rest comes from the task's text. */
 #include "gateway/tools/tasks/tasks.h"
 
 #include "board/lookup.h"

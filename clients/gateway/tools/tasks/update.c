@@ -74,10 +74,6 @@ static bool update_read_hand_to(struct door_board *v, struct board_update *io,
         return true;
     if (web_has(c->arguments, "assignee"))
         return door_fail(c, "argument", "hand_to: it sets the assignee, so leave `assignee` out");
-    if (!v->has_roles)
-        return door_fail(c, "refused",
-                         "hand_to: the board offers that once every member of its "
-                         "committee is upgraded");
     if (!door_tasks_holds(v, card)) {
         door_tasks_refuse(v, card, "you do not hold it");
         return false;
@@ -194,8 +190,7 @@ static void update_step(struct door_call *c)
     const struct board_card *card;
     struct door_board v;
 
-    if (!door_tasks_light_view(&v, c) || !door_board_need_details(&v, "update_task") ||
-        update_await(&v))
+    if (!door_tasks_light_view(&v, c) || update_await(&v))
         return;
     /* Tags can be merged again, but the items of a checklist may have moved. */
     if (update_was_outdated(c) && web_get_number(c->arguments, "if_version") == 0 &&
@@ -229,6 +224,14 @@ static void update_drop_fillers(struct door_call *c, const json_t *given)
             json_object_del(c->arguments, lists[i]);
 }
 
+static void update_prepare(struct door_call *c, const json_t *given)
+{
+    update_drop_fillers(c, given);
+    if (json_is_string(json_object_get(c->arguments, "text")) &&
+        mk_str_trim(web_get_str(c->arguments, "text")).n == 0)
+        door_fail(c, "argument", "text: it is blank; leave it out, or cancel the task");
+}
+
 const struct door_tool door_update_task = {"update_task", update_step, door_board_traces,
-                                           .prepare = update_drop_fillers,
+                                           .prepare = update_prepare,
                                            .refresh = door_tasks_refresh};

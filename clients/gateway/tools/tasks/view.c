@@ -51,7 +51,7 @@ struct door_surface *door_board_need(const struct door_board *v, unsigned surfac
 {
     struct door_surface *s = door_board_surface(v, surface);
 
-    return view_has_current(v, s, s == v->traces && v->revised ? DOOR_HEAD : DOOR_WHOLE) ? s : NULL;
+    return view_has_current(v, s, s == v->traces ? DOOR_HEAD : DOOR_WHOLE) ? s : NULL;
 }
 
 bool door_board_need_traces(const struct door_board *v, uint64_t from)
@@ -59,19 +59,17 @@ bool door_board_need_traces(const struct door_board *v, uint64_t from)
     return view_has_current(v, v->traces, from);
 }
 
-/* Programs of 0.2.0 know a task by the ref of its first trace. */
 bool door_board_recall(const struct door_board *v, uint64_t seq)
 {
     if (!door_board_has(v, v->traces, DOOR_HEAD))
         return false;
-    if (!v->call->rules->recalls_all_traces &&
-        mk_archive_extension_bytes(v->traces->archive, seq) > NEAR_BYTES)
+    if (mk_archive_extension_bytes(v->traces->archive, seq) > NEAR_BYTES)
         return true;
     return door_board_has(v, v->traces, seq);
 }
 
 /* The index is certified, and whoever uses the ref verifies its hash. So a host that lies can only
- * make it invalid. Hosts of 0.4.0 and earlier refuse the query, and then the traces are fetched. */
+ * make it invalid. If no host answers, the traces are fetched. */
 json_t *door_board_trace_ref(const struct door_board *v, uint64_t seq)
 {
     struct door_board *view = v->copy.arg;
@@ -96,35 +94,14 @@ json_t *door_board_trace_ref(const struct door_board *v, uint64_t seq)
 static bool view_backlog(struct door_board *v, struct door_board_state *s)
 {
     const struct door_surface *backlog = door_board_need(v, BOARD_BACKLOG);
-    const struct door_surface *details = v->has_details ? door_board_need(v, BOARD_DETAILS) : NULL;
+    const struct door_surface *details = door_board_need(v, BOARD_DETAILS);
 
-    if (backlog == NULL || (v->has_details && details == NULL))
+    if (backlog == NULL || details == NULL)
         return false;
-    door_cards_follow(&s->backlog, backlog->archive, details != NULL ? details->archive : NULL);
+    door_cards_follow(&s->backlog, backlog->archive, details->archive);
     v->copy.cards = s->backlog.cards;
     v->copy.briefs = s->backlog.briefs;
     v->copy.n = s->backlog.n;
-    return true;
-}
-
-/* The cards are made again only when their sources have changed. */
-static bool view_first_cards(struct door_board *v, struct door_board_state *s)
-{
-    struct door_surface *map = door_board_need(v, BOARD_TASKS);
-    struct door_surface *also = door_board_need(v, BOARD_TRACES);
-
-    if (map == NULL || also == NULL)
-        return false;
-    if (!mk_id_eq(&s->of[0], &door_board_newest(map)->head.commit) ||
-        !mk_id_eq(&s->of[1], &door_board_newest(also)->head.commit)) {
-        s->of[0] = door_board_newest(map)->head.commit;
-        s->of[1] = door_board_newest(also)->head.commit;
-        mk_arena_done(&s->arena);
-        s->cards = door_board_first_cards(&s->n_cards, map, also, &s->arena);
-        board_sort_cards(s->cards, s->n_cards);
-    }
-    v->copy.cards = s->cards;
-    v->copy.n = s->n_cards;
     return true;
 }
 
@@ -151,9 +128,6 @@ static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
     struct door_surface *s;
     int rv = MK_ESTALE;
 
-    if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details) ||
-        (surface >= BOARD_SEGMENTS && !v->has_archive))
-        return MK_ENOTFOUND;
     if (door_archived_serve(v, surface, key, ret, &rv))
         return rv;
     if (known != NULL) {
@@ -228,15 +202,11 @@ int door_board_card_by_id(struct door_board *v, const struct board_card **ret,
 
 /* --- opening ---------------------------------------------------------------------------------- */
 
-static void view_begin(struct door_board *v, uint16_t revision)
+static void view_begin(struct door_board *v)
 {
     static const struct board_brief none; /* with briefs, `get` reads the cards and details */
 
     v->terms = v->traces->component->organism->content;
-    v->has_details = revision >= 3;
-    v->has_roles = revision >= 4;
-    v->has_archive = revision >= 5;
-    v->light = v->light && v->has_details;
     v->copy = (struct board_copy){.now_ms = door_time_ms(v->traces),
                                   .get = view_get,
                                   .arg = v,
@@ -248,14 +218,14 @@ static void view_begin(struct door_board *v, uint16_t revision)
 /* The look-ups travel with the query. Their answers are then kept current by the maps' changes. */
 static void view_prefetch(struct door_call *c, struct door_surface *traces)
 {
-    struct door_board v = {c, traces, .revised = true, .quiet = true, .light = true};
+    struct door_board v = {c, traces, .quiet = true, .light = true};
     const struct board_card *card;
     struct mk_id id;
 
     if (!door_board_guess(&v, &id, mk_str_trim(web_get_str(c->arguments, "task"))) ||
-        !door_board_had_details(c->door))
+        door_board_last_revision(c->door) == 0)
         return;
-    view_begin(&v, c->door->board->heads.revision);
+    view_begin(&v);
     if (door_board_card_by_id(&v, &card, &id) == 0 && c->tool == &door_tasks)
         door_task_prefetch(&v, card);
 }
@@ -276,7 +246,7 @@ static bool view_open(struct door_board *v)
 
     if (v->traces == NULL)
         return !v->quiet && door_fail(c, "not_found", "the coalition has no board");
-    if (!door_member_has_renewed(c)) /* a refused query would look like a board of revision 0 */
+    if (!door_member_has_renewed(c))
         return false;
     backlog = door_board_surface(v, BOARD_BACKLOG);
     tasks = door_board_surface(v, BOARD_TASKS);
@@ -289,19 +259,18 @@ static bool view_open(struct door_board *v)
         view_prefetch(c, v->traces);
     if (!door_need_names(c) || heads == NULL)
         return false;
-    v->revised = heads->revision > 0 || door_board_newest(backlog) != NULL;
-    if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
-        door_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
-    view_begin(v, heads->revision);
+    /* A retired board refuses the query, but can be read. Any other refusal shows here too. */
+    if (heads->revision == 0 && !door_board_has(v, v->traces, DOOR_HEAD))
+        return false;
+    view_begin(v);
     if (c->offline && door_board_has(v, backlog, DOOR_HEAD))
         v->copy.now_ms = door_time_ms(backlog);
-    if (!v->light &&
-        !(v->revised ? view_backlog(v, c->door->board) : view_first_cards(v, c->door->board)))
+    if (!v->light && !view_backlog(v, c->door->board))
         return false;
     /* Whoever takes the copy of `tasks` as it is finds there what an act has done. */
     if (tasks->archive != NULL && !c->offline && !view_has_current(v, tasks, DOOR_HEAD))
         return false;
-    v->seq = v->revised ? heads->traces : door_board_newest(v->traces)->head.index;
+    v->seq = heads->revision > 0 ? heads->traces : door_board_newest(v->traces)->head.index;
     return door_board_find_held_back(v);
 }
 
@@ -334,21 +303,7 @@ void door_board_close(struct door *d)
     if (d->board == NULL)
         return;
     door_cards_done(&d->board->backlog);
-    mk_arena_done(&d->board->arena);
     mk_free(d->board);
-}
-
-bool door_board_need_details(const struct door_board *v, const char *what)
-{
-    if (v->has_details)
-        return true;
-    door_fail(v->call, "refused",
-              "%s: the board offers that once all of its hosts are upgraded from 0.3.0 or earlier",
-              what);
-    door_advise(
-        v->call,
-        "Continue without it, and tell your owner. coalition_say can carry a note meanwhile.");
-    return false;
 }
 
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f)

@@ -19,8 +19,7 @@ struct door_board_state {
     int status; /* of the last that was answered */
     struct mk_fault fault;
     struct board_heads_v5 heads;
-    enum board_query_tag asked_for; /* the newest query that the board was known to answer */
-    bool overstated;                /* a read has waited for these heads in vain */
+    bool overstated; /* a read has waited for these heads in vain */
 
     /* For reading offline: the last heads that a host named, and those in state/copies. */
     struct board_heads_v5 known, kept;
@@ -29,12 +28,6 @@ struct door_board_state {
     struct door_cards backlog;
     struct mk_id seen[DOOR_SEEN_MAX]; /* a ring of the tasks that calls have named */
     size_t n_seen;
-
-    /* At revision 0. */
-    struct mk_id of[2]; /* the commits from which the cards were made */
-    struct board_card *cards;
-    size_t n_cards;
-    struct mk_arena arena;
 };
 struct door_board_state *door_board_state(struct door *d);
 

@@ -24,14 +24,6 @@ static int withheld_read(const void *arg, struct board_relative *io, const struc
     return rv;
 }
 
-/* Released programs read `ready` for such a task. But it is wrong in a list of the work to do. */
-static bool withheld_is_shown_as_blocked(const struct door_call *c)
-{
-    return (c->request != NULL && c->request->brief) || c->tool == &door_page_view ||
-           c->tool == &door_page_task ||
-           (c->tool == &door_tasks && web_is(c->arguments, "state", "ready"));
-}
-
 /* The tags that a call for work asks for, if one of them postpones; lent for the step. */
 static struct board_tags withheld_asked(struct door_call *c)
 {
@@ -56,7 +48,6 @@ bool door_withheld_are_asked_for(struct door_call *c)
 void door_withheld_begin(struct door_board *v)
 {
     v->copy.asked = withheld_asked(v->call);
-    v->copy.lists_withheld_as_open = !withheld_is_shown_as_blocked(v->call);
     v->copy.family = board_copy_family(&v->copy);
     v->copy.family->read = withheld_read;
     v->copy.family->arg = v;

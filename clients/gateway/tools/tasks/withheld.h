@@ -22,7 +22,7 @@ void door_withheld_mark(const struct door_board *v, json_t *io, const struct boa
 /** Have the ancestors arrived that the task's row depends on? */
 bool door_withheld_is_known(const struct door_board *v, const struct board_card *card);
 
-/** Warns if the call has set a tag with a malformed date. Released programs may set any tag. */
+/** Warns if the call has set a tag with a malformed date.  */
 void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags);
 /** Checks the argument `postpone` without a view, by this machine's clock. */
 [[nodiscard]] bool door_withheld_check_postpone(struct door_call *c);
