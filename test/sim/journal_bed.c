@@ -1,6 +1,7 @@
 /* journal_bed.c - see journal_bed.h. */
 #include "journal_bed.h"
 
+#include "base/protocol.h"
 #include "collections/request.h"
 #include "net/net_int.h"
 #include "state/retirement.h"
@@ -12,6 +13,10 @@
 #include <mosaik/values.h>
 
 #include <stdlib.h>
+
+/* Stored journals have entries from below level 8. To write such entries, hosts must link although
+ * they know less (bed_options.protocol). */
+const struct mk_protocols mk_protocols = {MK_PROTOCOL_FIRST, MK_PROTOCOL_NEWEST};
 
 #define FIRST_MEMBERS 4u
 

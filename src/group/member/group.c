@@ -344,10 +344,9 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
     mk_reseat_open(g);
     mk_switched_open(g);
     rv = mk_trusted_open(g, reterr);
-    if (rv == 0)
-        rv = mk_handoff_open(g, reterr);
     if (rv != 0)
         return rv;
+    mk_handoff_open(g);
     mk_ended_open(g);
     mk_diverged_open(g);
     mk_carry_open(g);

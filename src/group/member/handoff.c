@@ -49,18 +49,10 @@ static void handoff_greet(struct mk_group *g)
             MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, g->members.v[i]);
 }
 
-int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr)
+void mk_handoff_open(struct mk_group *g)
 {
-    const uint16_t newest = mk_net_protocols(g->net).newest;
-    const bool is_simplex =
-        g->found.known ? mk_written_by_simplex(g->disk) : mk_founding_can_use_simplex(g);
-
-    if (is_simplex && newest < MK_PROTOCOL_STATEMENTS)
-        return mk_fault(reterr, MK_ENOTSUP,
-                        "the group works at protocol %u; this build knows protocols up to %u",
-                        MK_PROTOCOL_STATEMENTS, newest);
-    (void)handoff_choose(g, is_simplex);
-    return 0;
+    (void)handoff_choose(g, g->found.known ? mk_written_by_simplex(g->disk)
+                                           : mk_founding_can_use_simplex(g));
 }
 
 void mk_handoff_founded(struct mk_group *g)

@@ -18,8 +18,8 @@ void mk_group_reopen(struct mk_group *g, const char *halt);
 
 /* --- handoff.c -------------------------------------------------------------------------------- */
 
-/** Chooses the ordering that the store names. MK_ENOTSUP: this build does not know it. */
-int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr);
+/** Chooses the ordering that the store names. */
+void mk_handoff_open(struct mk_group *g);
 /** Chooses the ordering of a Founding that is being stored, and records it. */
 void mk_handoff_founded(struct mk_group *g);
 /** Leaves Raft once the switch is certified. true: the member was reopened, so the turn ends. */

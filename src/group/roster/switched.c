@@ -93,8 +93,7 @@ void mk_switched_note_seat(struct mk_group *g)
     /* The entry that begins an epoch is sealed by the roster before, so a later one is needed. */
     if (!mk_state_tolerates_liars(g->st) || mk_state_draft(g->st) != NULL ||
         mk_state_seat(g->st, mk_net_self(g->net)) != g->found.raft_id ||
-        !mk_seals_cover(g, mk_state_membership_index(g->st) + 1) ||
-        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
+        !mk_seals_cover(g, mk_state_membership_index(g->st) + 1))
         return;
     roster = mk_roster_id(mk_state_roster(g->st));
     if (!switched_is_seated_in(g, &roster))
@@ -125,7 +124,7 @@ void mk_switched_greet(struct mk_member *m)
 {
     const struct mk_switched *s = m->g->switched.proof;
 
-    if (s != NULL && m->newest >= MK_PROTOCOL_STATEMENTS)
+    if (s != NULL)
         mk_member_send(m,
                        &(struct mk_member_message){mk_member_message_Switched, .u.switched = *s});
 }
@@ -153,8 +152,7 @@ void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
 {
     const struct mk_switched s = {*before, *c};
 
-    if (g->switched.proof != NULL || !mk_change_switches(c) || !switched_is_ours(g, &s) ||
-        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
+    if (g->switched.proof != NULL || !mk_change_switches(c) || !switched_is_ours(g, &s))
         return;
     switched_keep(g, &s);
     mk_switched_store(g);
