@@ -78,7 +78,8 @@ class Hosts:
     def place(self, host: str) -> tuple[object, ...]:
         return '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}', '--http', self.port[host] + 1
 
-    def found(self, hosts: list[str], *options: str, first: Sequence[str] = (), is_listed: bool = True) -> None:
+    def found(self, hosts: list[str], *options: str, first: Sequence[str] = (), is_listed: bool = True,
+              trusts_all: bool = False) -> None:
         """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first.
 
         Anybody may read the map, unless an option is --readers."""
@@ -95,6 +96,9 @@ class Hosts:
         must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', *options, *public, '--hosts', *contacts, '-o', FILE)
         if not is_listed:
             fix_writers(FILE)
+        if trusts_all:
+            text = re.sub(r'(?m)^quorum = .*\n', '', Path(FILE).read_text(encoding='utf-8'))
+            Path(FILE).write_text(text.replace('trust = "majority"', 'trust = "all"'), encoding='utf-8')
         for host in hosts:
             must('host', 'configure', FILE, '--found', *self.place(host))
             self.start(host)

@@ -1,6 +1,6 @@
 # Its names are short, so it is installed only inside libcoalition_program, which prefixes them.
 host_src = files('access_kind.c', 'additions.c', 'components.c', 'emit.c', 'generations.c', 'host_change.c', 'io.c', 'later_hosts.c',
-  'node_journal.c', 'node_outline.c', 'node_relays.c', 'node_proposals.c', 'node_tickets.c', 'present.c', 'proposal_kinds.c', 'quorum_kind.c',
+  'finish_kind.c', 'node_journal.c', 'node_outline.c', 'node_relays.c', 'node_proposals.c', 'node_tickets.c', 'present.c', 'proposal_kinds.c', 'quorum_kind.c',
   'releases.c', 'releases_start.c', 'rotation_kind.c', 'running.c')
 host_src += files('recovery_kind.c')
 host_src += files('deleting.c', 'exposure.c', 'handshakes.c', 'service_hooks.c', 'successors.c')

@@ -2,6 +2,7 @@
 #include "host/node_proposals.h"
 #include "host/host_change.h"
 #include "host/access_kind.h"
+#include "host/finish_kind.h"
 #include "host/later_hosts.h"
 #include "host/quorum_kind.h"
 #include "host/code/node_code.h"
@@ -247,7 +248,7 @@ static bool proposals_need_nothing_here(const struct mk_proposal_record *r,
 {
     const struct proposal_kind *kind = proposal_kind_of(r->header.kind);
 
-    return kind == &access_kind || kind == &quorum_kind ||
+    return kind == &access_kind || kind == &quorum_kind || kind == &finish_kind ||
            (kind == &host_change_kind && !host_change_seats(&r->header, self));
 }
 

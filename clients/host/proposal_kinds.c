@@ -1,6 +1,7 @@
 /* proposal_kinds.c - see proposal_kinds.h. */
 #include "host/proposal_kinds.h"
 #include "host/access_kind.h"
+#include "host/finish_kind.h"
 #include "host/host_change.h"
 #include "host/program/program.h"
 #include "host/quorum_kind.h"
@@ -18,7 +19,7 @@
 
 static const struct proposal_kind *const proposal_kinds[] = {
     &host_change_kind, &access_kind,  &quorum_kind,  &recovery_kind,
-    &rotation_kind,    &upgrade_kind, &program_kind,
+    &rotation_kind,    &upgrade_kind, &program_kind, &finish_kind,
 };
 
 const struct proposal_kind *proposal_kind_of(struct mk_str name)

@@ -115,8 +115,9 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
         if (a->status != 0) {
             v->silent = a->address;
             v->silent_why = a->fault.text;
-        } else {
-            v->n_recent += node != NULL && node->newest_protocol >= MK_PROTOCOL_ROTATION_QUORUM;
+        } else if (node != NULL && node->newest_protocol < MK_PROTOCOL_NEWEST) {
+            v->n_outdated++;
+            v->outdated = a->address;
         }
         if ((int)i == v->health.best)
             v->best = mk_survey_route(survey, 0, i);

@@ -185,9 +185,10 @@ struct rotation_view {
     uint64_t readers, clients;  /* connected, at all members together */
     uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */
     unsigned n_clocks;
-    unsigned n_answered; /* nodes, whether or not they run it */
-    unsigned n_marked;   /* members that have the marker */
-    unsigned n_recent;   /* nodes that answered, and whose program can found with a quorum */
+    unsigned n_answered;    /* nodes, whether or not they run it */
+    unsigned n_marked;      /* members that have the marker */
+    unsigned n_outdated;    /* nodes that answered, and run the last release */
+    struct mk_str outdated; /* the address of one */
     uint32_t left_ms;
 };
 /** This host's wall clock, unless most of that committee's members have another time. */

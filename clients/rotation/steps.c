@@ -38,12 +38,21 @@ static int steps_is_spent(struct rotation *r, const struct rotation_view *v)
 
 static int steps_answers(struct rotation *r, const struct rotation_view *v, void *unused)
 {
+    const size_t quorum = mk_trust_quorum(&v->of->trust, &v->of->roster);
+    /* Hosts of two releases do not found together (spec/committees.md, "Reserved seats"). */
+    const bool can_found = mk_max(v->n_answered - v->n_outdated, v->n_outdated) >= quorum;
+
     (void)unused;
     if (v->marked)
         return steps_is_spent(r, v);
+    if (!can_found && v->n_answered >= quorum && v->health.with_log == 0)
+        return mk_fault(r->fault, v->silent.n > 0 ? MK_ETIMEDOUT : MK_EREFUSED,
+                        "%zu hosts of the new %s must run this version of coalition to found it; "
+                        "upgrade %s first",
+                        quorum, v->of->label.p, v->outdated.p);
     if (v->silent.n == 0)
         return 0;
-    if (v->n_recent >= mk_trust_quorum(&v->of->trust, &v->of->roster)) {
+    if (v->n_answered >= quorum) {
         rotation_note(r, "%s of the new %s does not answer; a quorum is enough, and it can follow",
                       v->silent.p, v->of->label.p);
         return 0;

@@ -56,6 +56,13 @@ int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
  * owner's consent. Also MK_EEXISTS: two thirds sign already; MK_ERETIRED. */
 int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
                     const struct mk_proposal_record *r, struct mk_fault *reterr);
+/** Has the member of that committee, or of its successor, insist on that protocol and revision
+ * while its owner and a quorum agree to r. The members tell each other, so nothing is signed here.
+ * Three results are final. MK_EEXISTS: both are in force; MK_ERETIRED; MK_EREFUSED: the upgrade
+ * rule has failed. MK_ENOTSUP: the node runs another program. */
+int mk_gather_finish(struct mk_node *n, const struct mk_id *deployment, uint16_t protocol,
+                     uint16_t revision, const struct mk_proposal_record *r,
+                     struct mk_fault *reterr);
 /** The roster that the node knows for that epoch, also of a retired committee; lent as above. An
  * epoch before the first gives the first. NULL: it has not reached it, or runs no such member. */
 const struct mk_roster *mk_seating_roster_at(struct mk_node *n,

@@ -20,12 +20,13 @@
  *      cannot begin again
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
  *      can cancel a signed command; a stored refusal has its cause, and links give that of a close;
- *      commits that no outcome names have a receipt of their own; a revision can close a surface */
+ *      commits that no outcome names have a receipt of their own; a revision can close a surface
+ *   9  a quorum that insists can begin a level and revisions without the other members */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 
 #define MK_PROTOCOL_OLDEST 8u
-#define MK_PROTOCOL_NEWEST 8u
+#define MK_PROTOCOL_NEWEST 9u
 #define MK_PROTOCOL_FIRST 1u
 #define MK_PROTOCOL_FLOOR 6u          /* no committee serves below it (group/past/migration.h) */
 #define MK_PROTOCOL_SNAPSHOT_LEVEL 2u /* a snapshot states its level */
@@ -43,9 +44,7 @@
 #define MK_PROTOCOL_ERASURE 6u
 #define MK_PROTOCOL_CARRY 6u
 #define MK_PROTOCOL_FILES 6u
-#define MK_PROTOCOL_RESERVED 6u
 #define MK_PROTOCOL_UNLISTED 6u
-#define MK_PROTOCOL_ROTATION_QUORUM 6u /* a rotation can found the successor with a quorum */
 #define MK_PROTOCOL_RAISE 7u
 #define MK_PROTOCOL_MANDATE 7u
 #define MK_PROTOCOL_LOSSES 7u
@@ -53,7 +52,6 @@
 #define MK_PROTOCOL_ACCESS 7u
 #define MK_PROTOCOL_STATEMENTS 7u
 #define MK_PROTOCOL_EVICTIONS 7u
-#define MK_PROTOCOL_CHOICE 8u /* members with reserved seats report which hosts are older */
 #define MK_PROTOCOL_TRIMMING 8u
 #define MK_PROTOCOL_CANCEL 8u
 #define MK_PROTOCOL_CAUSES 8u   /* a stored outcome has the cause of its error */
@@ -62,5 +60,6 @@
 #define MK_PROTOCOL_CLOSED 8u   /* a revision can close a surface to readers */
 #define MK_PROTOCOL_RECOVERY 8u /* a node knows the proposal of a recovery */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
+#define MK_PROTOCOL_INSISTING 9u
 
 #endif

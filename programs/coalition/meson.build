@@ -70,7 +70,7 @@ coalition_src += files('node/host_code.c')
 coalition_src += files('operate/rotate_code.c', 'operate/draft_acl.c', 'operate/draft_folder.c', 'operate/draft_module.c',
   'operate/rotate_draft.c')
 coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
-  'upgrade/upgrade_missed.c',
+  'upgrade/upgrade_finish.c', 'upgrade/upgrade_missed.c',
   'upgrade/upgrade_rollback.c',
   'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c', 'upgrade/upgrade_withdraw.c')
 coalition_src += files('upgrade/native_agree.c', 'upgrade/native_copy.c', 'upgrade/native_launch.c', 'upgrade/native_propose.c',

@@ -18,7 +18,7 @@ struct proposal_text {
     /** What `host agree` says once a quorum has agreed. NULL: it waits for the outcome. */
     const char *afterwards;
 };
-extern const struct proposal_text access_text, program_proposal_text, recovery_text;
+extern const struct proposal_text access_text, finish_text, program_proposal_text, recovery_text;
 extern const struct proposal_text host_change_text, quorum_text, rotation_proposal_text,
     upgrade_text;
 

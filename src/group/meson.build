@@ -1,4 +1,4 @@
-mosaik_src += files('admin/access.c', 'admin/stating.c', 'admin/code_in_force.c', 'admin/described.c', 'admin/level.c', 'admin/operate.c', 'admin/revise.c')
+mosaik_src += files('admin/access.c', 'admin/stating.c', 'admin/code_in_force.c', 'admin/described.c', 'admin/insist.c', 'admin/level.c', 'admin/operate.c', 'admin/revise.c')
 mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'certificates/heads.c',
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',
@@ -33,7 +33,7 @@ mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c'
   'requests/removed_keys.c', 'requests/throttle.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
-  'roster/choice.c', 'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
+  'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
   'simplex/batching.c', 'simplex/conduct.c', 'simplex/duties.c', 'simplex/pace.c', 'simplex/role.c', 'simplex/shares.c',

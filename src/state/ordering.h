@@ -1,7 +1,7 @@
 /* ordering.h - how a state knows that Simplex orders its log (spec/simplex.md, "Which ordering").
  *
- * Older hosts must be able to read every Founding, so it has no field for that. The top 24 bits of
- * its disk ids say it instead. A committee that began on Raft switches by a Reconfigure entry. */
+ * A Founding has no field for that, since stored ones predate Simplex. The top 24 bits of its disk
+ * ids say it instead. A committee that began on Raft switches by a Reconfigure entry. */
 #ifndef STATE_ORDERING_H
 #define STATE_ORDERING_H
 
@@ -10,7 +10,7 @@
 #define MK_SEAT_FIRST_RESERVED UINT64_C(0x7265736572766500) /* see group/roster/reserved.c */
 
 enum mk_seat_tag {
-    MK_SEAT_SIMPLEX = 0x53584e, /* of a blank member that knows Simplex */
+    MK_SEAT_SIMPLEX = 0x53584e, /* of a blank member with the trust */
     MK_SEAT_CARRIED = 0x535843, /* in the successor of a committee that Simplex ordered */
 };
 

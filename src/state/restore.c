@@ -26,7 +26,7 @@ static int restore_get_level(struct mk_state *s, struct mk_reader *in, bool leve
     if (level > s->newest)
         return mk_fault(reterr, MK_ENOTSUP,
                         "snapshot: the group works at protocol %u; this build knows protocols up "
-                        "to %u",
+                        "to %u: upgrade it",
                         (unsigned)level, s->newest);
     s->level = (uint16_t)level;
     return 0;

@@ -368,8 +368,8 @@ static void state_apply_level(struct mk_state *s, uint16_t protocol, struct mk_a
     if (protocol <= s->newest)
         return;
     mk_fault(&s->beyond, MK_ENOTSUP,
-             "the group works at protocol %u; this build knows protocols up to %u", protocol,
-             s->newest);
+             "the group works at protocol %u; this build knows protocols up to %u: upgrade it",
+             protocol, s->newest);
     ret->beyond = s->beyond.text;
 }
 

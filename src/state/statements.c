@@ -2,6 +2,7 @@
  * faulty one can neither grow the state nor displace another's claim. */
 #include "state/statements.h"
 
+#include "state/insisting.h"
 #include "state/ordering.h"
 #include "state/state_int.h"
 
@@ -189,8 +190,9 @@ uint16_t mk_state_common_level(const struct mk_state *s)
 
     for (size_t i = 0; mk_state_log_is_untrusted(s) && i < s->roster.peers.n; i++)
         if (statements_must_know(s, i))
-            common = mk_min(common, statements_row(s, i, mk_claim_Knows)->claim.u.knows.protocol);
-    return (uint16_t)common;
+            common = mk_min(
+                common, mk_knows_protocol(&statements_row(s, i, mk_claim_Knows)->claim.u.knows));
+    return (uint16_t)mk_max(common, mk_state_insisted(s).protocol);
 }
 
 static uint16_t statements_revision(const struct mk_claim_row *row, struct mk_str machine)
@@ -215,7 +217,7 @@ uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machin
     for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner)
         if (mk_str_is(machine, m->ops->name))
             common = mk_max(common, m->ops->baseline);
-    return (uint16_t)common;
+    return (uint16_t)mk_max(common, mk_state_insisted_revision(s, machine));
 }
 
 /* --- the entry -------------------------------------------------------------------------------- */

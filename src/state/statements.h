@@ -3,7 +3,8 @@
  * In such a log a faulty member can commit any entry, at any time and repeatedly. So whatever
  * Raft's leader decides alone is decided there by counting the members' signed statements:
  *
- *   Knows     the protocol and revisions of its build; a Level or Revise needs every member's
+ *   Knows     the protocol and revisions of its build; a Level or Revise needs every member's,
+ *             or those of a quorum that insists (insisting.h)
  *   Seat      its present disk
  *   Check     it wants a state hash, which is taken once a correct member must be among the askers
  *   Settled   it has no undecided run; a quorum of these ends the epoch (reconfigure.c)
@@ -35,8 +36,8 @@ struct mk_logged mk_check_request(const struct mk_state *s, const struct mk_key 
 const struct mk_claim *mk_state_claim(const struct mk_state *s, const struct mk_peer *member,
                                       enum mk_claim_tag topic);
 unsigned mk_state_n_claims(const struct mk_state *s, enum mk_claim_tag topic);
-/** The newest that every member has stated, and at least the machine's baseline. UINT16_MAX unless
- * the log is untrusted. */
+/** The newest that every member has stated or a quorum insists on, and at least the machine's
+ * baseline. UINT16_MAX unless the log is untrusted. */
 uint16_t mk_state_common_level(const struct mk_state *s);
 uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machine);
 

@@ -5,8 +5,8 @@ foreach name : ['mk_simplex_new', 'mk_simplex_free', 'mk_simplex_retire', 'mk_si
   dishonest_wraps += '-Wl,--wrap=' + name
 endforeach
 dishonest_lib = static_library('dishonest', 'ordering.c', 'serving.c', dependencies: headers_dep)
-dishonest_exe = executable('coalition-dishonest', 'program.c', 'older.c', 'reporting.c', objects: coalition_objects, link_whole: dishonest_lib,
-  link_args: dishonest_wraps + '-Wl,--wrap=mk_code_put_status,--wrap=mk_net_open',
+dishonest_exe = executable('coalition-dishonest', 'program.c', 'reporting.c', objects: coalition_objects, link_whole: dishonest_lib,
+  link_args: dishonest_wraps + '-Wl,--wrap=mk_code_put_status',
   include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 # For $MOSAIK_LIBRARY, since a node with rules in Python runs in that interpreter.
 dishonest_ffi = shared_library('dishonest_ffi', 'program.c', 'values.c', objects: [mosaik_ffi.extract_all_objects(recursive: false), runtime_objects],
@@ -28,7 +28,7 @@ test('scenario_health',
              link_with: readers_lib, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
              link_args: ['-Wl,--wrap=mk_member_send,--wrap=mk_member_send_late,--wrap=mk_member_send_all'] + cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 300)
-foreach name : ['live_health', 'live_dishonest', 'live_dishonest_sizes', 'live_reports', 'live_stays_on_raft']
+foreach name : ['live_health', 'live_dishonest', 'live_dishonest_sizes', 'live_reports']
   test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
        env: ['PYTHONPATH=' + root / 'test/page'], suite: 'live', timeout: 600)
 endforeach

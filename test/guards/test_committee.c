@@ -423,7 +423,7 @@ static void test_a_past_switch_is_signed_for_this_deployment(void **state)
     struct mk_roster_change change;
 
     (void)state;
-    start((struct cluster_options){.old = 0x8, .old_protocol = MK_PROTOCOL_STATEMENTS - 1}, true);
+    start_on_raft();
     honest = forged = switch_of(c->roster);
     forged.change.old = forged.change.new = with_one_forged(honest.change.new);
     foreign = switch_of((struct mk_roster){{{9}}, 1, .peers = c->roster.peers});

@@ -3,16 +3,15 @@
 
   live_stalls.py PROGRAM FAULTY
 
-FAULTY is faulty_member.c. Only under Raft can a leader cause a stall, so those cases need $WITHOUT_SIMPLEX.
+FAULTY is faulty_member.c.
 """
 import os
 import re
 import sys
 import urllib.request
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from hosts_bed import FILE, ask, must, play_on_hosts, put
+from hosts_bed import FILE, must, play_on_hosts, put
 from program import run
 from tap import PATIENCE, until
 
@@ -42,25 +41,9 @@ def stalled(h, *causes):
     return run('committee', 'north').out
 
 
-def take_the_lead(h, host):
-    misbehave(host, 'leads')
-
-    def leads():
-        put('lead')  # an idle member takes no turn
-        return h.own('north')['leader'] == h.peer[host]
-    until(leads, f'{host} to lead')
-
-
-def together(command, hosts=OWNERS):
-    with ThreadPoolExecutor(len(hosts)) as pool:
-        for said in pool.map(lambda host: must(*command.replace('NODE', host).split(), '--yes'), hosts):
-            assert 'done: the roster' in said, said
-    assert run('put', FILE, 'k', 'works', '--key', 'operator.key', '--timeout', PATIENCE).status == 0
-
-
 def lone_claim(h):
     """one member's claim fails nothing"""
-    h.program.update(east=FAULTY, west=FAULTY, fifth=FAULTY)
+    h.program.update(east=FAULTY, west=FAULTY)
     h.found([*OWNERS, 'west'], '--admit', 'all')
     put('first')
     for claim in 'claims', 'refuses':
@@ -87,47 +70,4 @@ def unsigned(h):
     assert [done.status for done in checks('east')] == [0, 0, 0]
 
 
-def transfer(h):
-    """--transfer fails if the same member still leads"""
-    take_the_lead(h, 'west')
-    done = run('committee', FILE, '--transfer', '--key', 'operator.key', '--timeout', 2)
-    assert done.status == 3 and 'still leads' in done.err, done
-
-
-def replaced_in_vain(h):
-    """`host agree` fails if the host that it replaced still leads, and prevents certificates"""
-    misbehave('west', 'leads unmarked')
-    proposal = h.join('fifth', '--replaces', 'west').split()[-1]
-    for host in OWNERS[:2]:
-        must('host', 'agree', host, proposal)
-    until(lambda: 'it needs 1 more' in must('host', 'agree', 'east', proposal, '--list'), 'the consent to reach East')
-    done = run('host', 'agree', 'east', proposal, '--timeout', PATIENCE)
-    assert done.status == 1 and '`coalition committee NODE -c notes --force --key NODE/node.key`' in done.err, done
-    assert 'done in every' not in done.out
-    stalled(h, 'is not a member', '--force --key')
-
-
-def forced(h):
-    """--force with the roster that the committee has already restarts it, and only once"""
-    command = f'committee NODE -c notes --force --remove {h.peer["west"]} --add fifth --key NODE/node.key'
-    together(command)
-    h.kill('west')
-    must('committee', 'north', '--wait')
-    until(lambda: not ask('host', 'agree', 'north', '--list')['proposals'], 'the proposal to end')
-    epoch = h.own('north')['epoch']
-    together(command, ['north'])
-    assert h.own('north')['epoch'] == epoch
-
-
-def leader(h):
-    """a leader that asks for no signatures is named, and the printed command removes it"""
-    take_the_lead(h, 'fifth')
-    misbehave('fifth', 'leads unmarked')
-    said = stalled(h, 'because the leader', '3 owners run this together')
-    assert 'the leader fifth' in said, said
-    together(re.search(r'`coalition (committee .*?)`', said)[1])
-    must('committee', 'north', '--wait')
-
-
-ON_RAFT = [transfer, replaced_in_vain, forced, leader] if 'WITHOUT_SIMPLEX' in os.environ else []
-sys.exit(1 if play_on_hosts([lone_claim, unsigned, *ON_RAFT]) else 0)
+sys.exit(1 if play_on_hosts([lone_claim, unsigned]) else 0)

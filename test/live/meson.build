@@ -20,8 +20,7 @@ foreach age : ['before', 'far', 'previous']
                      dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 endforeach
 faulty_wraps = []
-foreach name : ['mk_placement_turn', 'mk_consensus_transfer', 'mk_marks_set', 'mk_seals_turn', 'mk_group_stall',
-                'mk_group_writes_blocked', 'mk_net_open']
+foreach name : ['mk_seals_turn', 'mk_group_stall', 'mk_group_writes_blocked']
   faulty_wraps += '-Wl,--wrap=' + name
 endforeach
 faulty_member = executable('coalition-faulty', 'faulty_member.c', objects: coalition_objects, link_args: faulty_wraps,
@@ -35,6 +34,7 @@ live_tests = {
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
   'distance': [wire],
   'evidence': [],
+  'finish': [ages[2]],
   'forks': [wire, clock_shift],
   'history': [kv_node, history_clients],
   'handover': [],
@@ -53,7 +53,6 @@ live_tests = {
   'removal': [],
   'replicas': [],
   'retire': [],
-  'switch_race': [ages[2]],
   'roster_changes': [],
   'rosters': [],
   'soak': [ledger_node, ledger_clients],
@@ -70,7 +69,6 @@ live_tests = {
 }
 foreach name, programs : live_tests
   variants = name in ['ledger', 'soak'] ? {'': [], '_trust': ['KV_TRUST=1']} : {'': []}
-  variants += name == 'stalls' ? {'_raft': ['WITHOUT_SIMPLEX=1']} : {}
   variants += name == 'withdrawal' ? {'_raft': ['TRUST_ALL=1']} : {}
   foreach suffix, variables : variants
     test('live_' + name + suffix, python,

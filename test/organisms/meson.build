@@ -36,9 +36,6 @@ foreach name, sources : organisms_tests
                                   replaces ? organisms_dep : product_dep, organisms_beds],
                    link_args: name in organisms_blocking ? blocking_calls : [])
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
-  if name == 'one_member'
-    test('on_raft_' + name, exe, protocol: 'tap', env: organisms_env + 'SIM_RAFT=1', suite: 'sim', timeout: 300)
-  endif
   if name == 'issuer'
     test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'long', timeout: 1800,
          verbose: true)

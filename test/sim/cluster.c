@@ -7,6 +7,7 @@
 #include "collections/certificate.h"
 #include "group/group.h"
 #include "group/parts/parts.h"
+#include "group/core/wake.h"
 #include "group/roster/reserved.h"
 #include "state/state.h"
 
@@ -17,6 +18,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SWITCH_MS 2000u /* so that it fits between the faults of a swarm */
+#define SWITCH_NEVER_MS 1000000000u
 
 const char *cluster_again;
 
@@ -64,7 +68,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .snapshot_entries = c->o.snapshot_entries,
         .election_ms = c->o.election_ms,
         .quiet_ms = c->o.quiet_ms,
-        .switch_ms = 2000, /* so that it fits between the faults of a swarm */
+        .switch_ms = c->o.on_raft && !c->may_switch ? SWITCH_NEVER_MS : SWITCH_MS,
         .lease_ms = c->o.lease_ms,
         .applied = c->o.applied != NULL ? c->o.applied : checks_applied,
         .applied_arg = p,
@@ -82,17 +86,31 @@ static int open_group(struct process *p, struct mk_fault *f)
     return mk_group_open(p->env, p->net, p->store, &p->group, &o, f);
 }
 
+/* The fact makes the member undecided, as mk_reserved_allow() does for a release. */
+static int open_on_raft(struct process *p, struct mk_fault *f)
+{
+    int rv;
+
+    p->c->unstored &= ~(1u << p->i);
+    mk_store_set(mk_store_group(p->store, &p->c->deployment), NULL, "reserved",
+                 MK_BYTES("\1\0\0\0\0\0\0\0", 8));
+    rv = open_group(p, f);
+    if (rv == 0)
+        mk_found_take_reserved(p->group, p->i, /* is_simplex= */ false);
+    return rv;
+}
+
 static int open_member(struct process *p, struct mk_fault *f)
 {
     const struct cluster *c = p->c;
 
-    if (c->o.release && ((c->old >> p->i & 1) == 0 || c->o.old_protocol >= MK_PROTOCOL_RESERVED))
+    if (c->o.release)
         mk_reserved_date_store(p->env, p->store);
     if ((c->unaccepted >> p->i & 1) != 0)
         return 0;
     if (c->release_ms != 0)
         mk_reserved_allow(p->env, p->store, &c->deployment, c->release_ms);
-    return open_group(p, f);
+    return (c->unstored >> p->i & 1) != 0 ? open_on_raft(p, f) : open_group(p, f);
 }
 
 static int open_witness(struct process *p, struct mk_fault *f)
@@ -128,13 +146,11 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
 {
     struct cluster_boot *b = arg;
     struct process *p = mk_alloc(sizeof *p);
-    const uint16_t old = b->c->o.old_protocol != 0 ? b->c->o.old_protocol : MK_PROTOCOL_OLDEST;
-    struct mk_net_options net = {
-        .key = &b->c->keys[b->i],
-        .network = MK_UNIVERSE,
-        .vouched = !b->c->o.tls,
-        .newest_protocol =
-            (b->c->old >> b->i & 1) != 0 ? old : world_protocol(b->c->o.trust != MK_TRUST_ALL)};
+    struct mk_net_options net = {.key = &b->c->keys[b->i],
+                                 .network = MK_UNIVERSE,
+                                 .vouched = !b->c->o.tls,
+                                 .newest_protocol =
+                                     (b->c->old >> b->i & 1) != 0 ? MK_PROTOCOL_OLDEST : 0};
     struct mk_fault f = {{0}};
 
     p->c = b->c;
@@ -209,6 +225,8 @@ struct cluster *cluster_new(const struct cluster_options *o)
     c->old = o->old;
     c->unaccepted = o->release ? ~0u : 0;
     c->n = (o->n == 0 ? 3 : o->n) + o->spares;
+    c->o.on_raft = o->trust != MK_TRUST_ALL && (o->on_raft || !world_uses_simplex());
+    c->unstored = c->o.on_raft && !o->unfounded ? (1u << (c->n - o->spares)) - 1 : 0;
     make_keys(c);
     c->stable_id = mk_id_of_text(MK_STR("a simulated component"));
     c->deployment = mk_id_of_text(MK_STR("a simulated deployment"));
@@ -224,6 +242,20 @@ struct cluster *cluster_new(const struct cluster_options *o)
         world_boot(c->w, i, &process_program, &c->boots[i]);
     clients_boot(c);
     return c;
+}
+
+void cluster_allow_switch(struct cluster *c)
+{
+    c->may_switch = true;
+    for (unsigned i = 0; i < c->n; i++) {
+        struct mk_group *g = cluster_group(c, i);
+
+        if (g == NULL)
+            continue;
+        g->options.switch_ms = SWITCH_MS;
+        g->switching = (struct mk_switching_part){};
+        mk_group_wake(g);
+    }
 }
 
 void cluster_boot_copy(struct cluster *c, unsigned i, unsigned node)

@@ -48,11 +48,13 @@ struct cluster_options {
     unsigned election_ms;            /* 0: the default */
     uint32_t quiet_ms;               /* 0: the default */
     unsigned old;                    /* bits: members of the last release (c->old goes on) */
-    uint16_t old_protocol;           /* the newest that those know; 0: MK_PROTOCOL_OLDEST */
     const struct mk_peer *operator_; /* borrowed; NULL: there is none */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
-    enum mk_trust_rule trust;             /* from the founding on */
+    enum mk_trust_rule trust; /* from the founding on */
+    /** With that trust, the members' disks begin with a Founding on Raft, as releases before 0.8
+     * could store it. The switch waits for cluster_allow_switch(). */
+    bool on_raft;
     bool release;                         /* nodes date their logs, and all begin as `unaccepted` */
     bool unfounded;                       /* nobody is started with --found */
     const struct mk_acl_composition *acl; /* NULL: OPEN */
@@ -123,6 +125,8 @@ struct cluster {
     /* Not 0: members start as those of a release that began at this unix time. */
     uint64_t release_ms;
     unsigned unaccepted; /* bits: at its next boot its node runs without the member */
+    unsigned unstored;   /* bits: has yet to store the Founding of `on_raft` */
+    bool may_switch;     /* cluster_allow_switch() was called */
     unsigned rogues;     /* bit i: another program runs on member i's node */
     unsigned aside;      /* bits: at its next boot puts its log away as damaged */
     unsigned wiped;      /* bits: lost the disk in this swarm */
@@ -157,6 +161,8 @@ void cluster_status(struct cluster *c, unsigned i, struct mk_group_status *ret);
 /** Member i has a warning that contains this text. */
 bool cluster_warns(struct cluster *c, unsigned i, const char *part);
 
+/** Lets a cluster that is `on_raft` switch to Simplex, as the product does at once. */
+void cluster_allow_switch(struct cluster *c);
 /** The member has crashed; its disk is replaced by an empty one, and it boots again. */
 void cluster_lose_disk(struct cluster *c, unsigned i);
 /** Member i is down, and boots from the copy on node `backup` (world_disk_copy()). It dials only

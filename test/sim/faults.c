@@ -46,8 +46,10 @@ struct plan plan_draw(uint64_t seed)
         for (unsigned k = FAULT_CRASH; k < FAULT_KINDS; k++)
             if (prng_below(&p, 3) == 0)
                 plan.kinds |= 1u << k;
-    if (prng_one_in(&p, 4)) /* an upgrade: as many as still are of the build before */
-        plan.o.old = (unsigned)prng_below(&p, 1u << plan.o.n);
+    if (prng_one_in(&p, 4) && prng_below(&p, 1u << plan.o.n) != 0) { /* an upgrade */
+        plan.o.old = (1u << plan.o.n) - 1;
+        plan.early = false; /* upgraded founders would leave the others behind */
+    }
     if (prng_one_in(&p, 2)) {
         plan.o.lease_ms = 200;
         if (prng_one_in(&p, 2))

@@ -77,8 +77,7 @@ struct cluster *issuer_committee(struct issuer *o, uint64_t seed)
         .seed = seed,
         .n = o->trust != MK_TRUST_ALL ? 4 : 3,
         .trust = o->trust,
-        .old = o->old,
-        .old_protocol = o->old != 0 ? 7 : 0,
+        .old = o->withholding != 0 ? ~0u : 0,
         .acl = &o->acl,
         .own_issuer = o->root,
         .issuers = mk_issuer_book_issuers(o->book),
@@ -86,6 +85,9 @@ struct cluster *issuer_committee(struct issuer *o, uint64_t seed)
         .tickets_arg = o,
     });
 
+    for (unsigned i = 0; i < c->n; i++)
+        if ((o->withholding >> i & 1) != 0)
+            cluster_group(c, i)->stating.claim_ns = UINT64_MAX;
     assert_true(cluster_until_ready(c, 10000));
     assert_int_equal(cluster_set(c, "a", "1", 3000), 0);
     assert_true(cluster_until_equal(c, 5000));

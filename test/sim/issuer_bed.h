@@ -28,7 +28,7 @@ struct issuer {
     struct mk_buf ticket;
     enum mk_trust_rule trust; /* with one, the committee has four members */
     uint64_t nbf_s;           /* tickets count from so long after the start on */
-    unsigned old;             /* bits: members of release 0.6.0 */
+    unsigned withholding; /* bits: members that keep a committee of the last release at level 7 */
 };
 
 void issuer_open(struct issuer *o, bool readers_too);

@@ -150,13 +150,8 @@ foreach first : ['1', '501', '1001', '1501']
   test('scenario_epochs_from_' + first, epochs, protocol: 'tap', env: ['EPOCHS_FROM=' + first, 'EPOCHS_SEEDS=500'],
        suite: ['sim', 'nightly'], timeout: 3600)
 endforeach
-# These run again with Raft for their committees that have a trust, as beside a host of 0.5.0.
-scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
-foreach name : ['admission', 'busy', 'certified', 'clients', 'clocks', 'ended', 'enrolment', 'epochs', 'erasure',
-                'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
-  test('on_raft_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_RAFT=1'],
-       suite: 'sim', timeout: 900)
-endforeach
+# A forced removal under Raft is another protocol than under Simplex.
+test('on_raft_removal', scenarios['scenario_removal'], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_RAFT=1'], suite: 'sim', timeout: 900)
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
 test('scenario_crowd',
@@ -175,11 +170,7 @@ foreach first : range(1, 10000, 500)
 endforeach
 # Few enough for the sanitizers; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
-test('on_raft_swarm', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_SEEDS=24'],
-     suite: 'sim', timeout: 3600)
-foreach name, args : {'liveness_default': ['--liveness'], 'on_raft_liveness': ['--liveness', '--trust']}
-  test(name, swarm, args: args, protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
-endforeach
+test('liveness_default', swarm, args: ['--liveness'], protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
 # Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [organisms_dep, sim_dep], link_args: cheap_signatures)
@@ -191,14 +182,13 @@ test('liveness_trust', swarm_cheap, args: ['--liveness', '--trust'], protocol: '
      suite: 'sim', timeout: 900)
 foreach first : range(1, 5000, 1000)
   seeds = [f'SIM_FROM=@first@', 'SIM_SEEDS=@0@'.format(first + 999)]
-  foreach name, how : {'liveness_default': [swarm, [], ['SIM_RAFT=1']], 'on_raft_liveness': [swarm, ['--trust'], ['SIM_RAFT=1']],
-                       'liveness_trust': [swarm_cheap, ['--trust'], []]}
-    test(f'@name@_from_@first@', how[0], args: ['--liveness'] + how[1], protocol: 'tap', env: seeds + how[2],
+  foreach name, how : {'liveness_default': [swarm, []], 'liveness_trust': [swarm_cheap, ['--trust']]}
+    test(f'@name@_from_@first@', how[0], args: ['--liveness'] + how[1], protocol: 'tap', env: seeds,
          suite: ['sim', 'long'], timeout: 3600)
   endforeach
 endforeach
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
-test('swarm_once', swarm, args: ['--once'], protocol: 'tap', env: ['SIM_RAFT=1'], suite: 'sim', timeout: 900)
+test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: 'sim', timeout: 900)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
      suite: ['sim', 'swarm'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900)

@@ -1,4 +1,5 @@
-/* raft_only.h - for a case that needs Raft's leader, its exact entries or an earlier release. */
+/* raft_only.h - for a case that needs Raft's leader or its exact entries under a trust. Such a
+ * committee exists only as stored data, until it switches. */
 #ifndef SIM_RAFT_ONLY_H
 #define SIM_RAFT_ONLY_H
 

@@ -191,8 +191,7 @@ static void test_one_member_neither_lowers_nor_raises_the_limit(void **state)
 {
     (void)state;
     limit_is_that_of_a_quorum(MK_TRUST_ALL);
-    if (world_uses_simplex()) /* otherwise its members lack protocol 7 */
-        limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
+    limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
 }
 
 /* Member 0 lacks room, so growth depends on all the others. */
@@ -259,8 +258,6 @@ static void test_a_restart_beside_a_short_member_refuses_no_write(void **state)
     (void)state;
     only_a_long_absence_stops_growth(MK_TRUST_ALL, /* by_budget= */ false);
     only_a_long_absence_stops_growth(MK_TRUST_ALL, /* by_budget= */ true);
-    if (!world_uses_simplex()) /* the members of such a committee then have protocol 6 */
-        return;
     only_a_long_absence_stops_growth(MK_TRUST_MAJORITY, /* by_budget= */ false);
     only_a_long_absence_stops_growth(MK_TRUST_MAJORITY, /* by_budget= */ true);
 }

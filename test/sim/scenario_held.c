@@ -126,8 +126,7 @@ static void test_under_load_a_transaction_has_each_acknowledged_write(void **sta
         bed_open((struct cluster_options){.seed = 10 + run,
                                           .n = 4,
                                           .trust = run > 0 ? MK_TRUST_MAJORITY : MK_TRUST_ALL,
-                                          .old = run == 2 ? 1u << 3 : 0, /* so Raft orders it */
-                                          .old_protocol = MK_PROTOCOL_STATEMENTS - 1});
+                                          .on_raft = run == 2});
         world_link(bed.w, WORLD_ALL, WORLD_ALL, (struct world_link){1000, 3000});
         bed_write("bump");
         bed_keep_writing();

@@ -20,15 +20,10 @@ static void certifies(struct cluster *c, unsigned writes)
     assert_true(cluster_until_certified(c, 30000));
 }
 
-static struct cluster *five(uint64_t seed, unsigned old)
+static struct cluster *five(uint64_t seed)
 {
-    struct cluster *c =
-        cluster_new(&(struct cluster_options){.seed = seed,
-                                              .n = 5,
-                                              .trust = MK_TRUST_MAJORITY,
-                                              .snapshot_entries = 32,
-                                              .old = old,
-                                              .old_protocol = MK_PROTOCOL_RAISE - 1});
+    struct cluster *c = cluster_new(&(struct cluster_options){
+        .seed = seed, .n = 5, .trust = MK_TRUST_MAJORITY, .snapshot_entries = 32});
 
     certifies(c, 3);
     return c;
@@ -57,7 +52,7 @@ static void raise_quorum(struct cluster *c)
 /* The chain has a change with a bare majority, which snapshots and new disks must still accept. */
 static void a_raise_outlasts_snapshots_restarts_and_lost_disks(void **state)
 {
-    struct cluster *c = five(1, 0);
+    struct cluster *c = five(1);
     unsigned other = cluster_follower(c);
 
     (void)state;
@@ -90,7 +85,7 @@ static void a_raise_outlasts_snapshots_restarts_and_lost_disks(void **state)
 /* Readers accept a majority's signatures, so a member must give none without two thirds' seals. */
 static void three_of_five_sign_nothing(void **state)
 {
-    struct cluster *c = five(2, 0);
+    struct cluster *c = five(2);
     struct mk_stall stall;
     uint64_t signatures;
     struct mk_group *g;
@@ -117,39 +112,13 @@ static void three_of_five_sign_nothing(void **state)
 
 static void a_forced_removal_then_takes_two_thirds(void **state)
 {
-    struct cluster *c = five(3, 0);
+    struct cluster *c = five(3);
 
     (void)state;
     raise_quorum(c);
     assert_false(cluster_remove(c, 0x07, 0x10, 0, 5000));
     assert_true(cluster_remove(c, 0x0f, 0x10, 0, 60000));
     certifies(c, 3);
-    cluster_free(c);
-}
-
-/* A member of the previous release refuses that entry, so all others must too. */
-static void a_raise_below_its_level_is_refused(void **state)
-{
-    struct cluster *c = five(4, 0x10);
-    struct mk_peer_signature signatures[5];
-    struct mk_logged e = {
-        mk_logged_Propose,
-        .u.propose = {{c->deployment, 2, mk_roster_id(&c->roster), c->roster.peers},
-                      {signatures, MK_COUNT(signatures)}}};
-    struct mk_buf message = {0};
-
-    (void)state;
-    assert_int_equal(cluster_propose_taking(c, ALL_FIVE, MK_TRUST_TWO_THIRDS), MK_EREFUSED);
-    mk_trust_proposal_message(&message, &e.u.propose.roster, MK_TRUST_TWO_THIRDS);
-    for (unsigned i = 0; i < MK_COUNT(signatures); i++) {
-        signatures[i].peer = c->peers[i];
-        mk_sign(&c->keys[i], mk_buf_bytes(&message), &signatures[i].signature);
-    }
-    mk_buf_done(&message);
-    mk_level_propose(leader_of(c), &e);
-    certifies(c, 3);
-    all_have_quorum(c, 3);
-    assert_int_equal(mk_group_level(leader_of(c)), MK_PROTOCOL_RAISE - 1);
     cluster_free(c);
 }
 
@@ -163,7 +132,7 @@ static void nobody_stalls(struct cluster *c)
 
 static void a_healthy_committee_reports_no_stall(void **state)
 {
-    struct cluster *c = five(5, 0);
+    struct cluster *c = five(5);
 
     (void)state;
     for (unsigned i = 0; i < 30; i++) { /* busy for longer than the limit, without any reader */
@@ -195,7 +164,6 @@ int main(void)
         cmocka_unit_test(a_raise_outlasts_snapshots_restarts_and_lost_disks),
         cmocka_unit_test(three_of_five_sign_nothing),
         cmocka_unit_test(a_forced_removal_then_takes_two_thirds),
-        cmocka_unit_test(a_raise_below_its_level_is_refused),
         cmocka_unit_test(a_healthy_committee_reports_no_stall),
     };
 

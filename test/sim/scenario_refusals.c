@@ -108,19 +108,19 @@ unsigned __wrap_mk_exec_accept(struct mk_group *g, struct mk_conv *conv,
 
 /* --- the bed ---------------------------------------------------------------------------------- */
 
-static void begin_with_old(enum mk_trust_rule trust, bool gates_readers, unsigned old)
+static void begin_beside(enum mk_trust_rule trust, bool gates_readers, unsigned withholding)
 {
     bed = (struct bed){.step = MK_EXEC_STEP_TURNED_AWAY, .status = MK_EREFUSED};
     issuer_open(&bed.issuer, gates_readers);
     bed.issuer.trust = trust;
-    bed.issuer.old = old;
+    bed.issuer.withholding = withholding;
     bed.c = issuer_committee(&bed.issuer, 7);
     world_run(bed.c->w, 5000);
 }
 
 static void begin(enum mk_trust_rule trust, bool gates_readers)
 {
-    begin_with_old(trust, gates_readers, 0);
+    begin_beside(trust, gates_readers, 0);
 }
 
 static void end(void)
@@ -476,11 +476,12 @@ static void test_cancellations_that_have_ended_make_room(void **state)
     end();
 }
 
-/* The older member keeps the committee at level 7. */
+/* The faulty member keeps the committee at level 7. */
 static void test_a_refusal_says_that_it_could_not_be_cancelled(void **state)
 {
     (void)state;
-    begin_with_old(MK_TRUST_MAJORITY, /* gates_readers= */ false, 1U << LIAR);
+    begin_beside(MK_TRUST_MAJORITY, /* gates_readers= */ false, 1U << LIAR);
+    bed.lies = true;
     new_writer(0);
     assert_int_equal(append(), MK_EREFUSED);
     assert_true(says("clause 0 RecogniseOwnIssuer") && says(UNCANCELLED));

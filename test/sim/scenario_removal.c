@@ -14,9 +14,7 @@
 #include <cmocka.h>
 
 #define FOUR 0xfu
-/* A Level counts only if it is the next one, so these members must know none after their own. */
-#define UNKNOWN_LEVEL MK_PROTOCOL_STATEMENTS
-#define UNKNOWING .old = world_uses_simplex() ? 0 : ~0u, .old_protocol = MK_PROTOCOL_STATEMENTS - 1
+#define UNKNOWN_LEVEL (MK_PROTOCOL_NEWEST + 1)
 #define CRASH_SEEDS 2u
 #define SPARE 4u
 
@@ -50,7 +48,7 @@ static void test_each_member_was_given_another_log(void **state)
 
 static void test_an_unknown_level_stopped_every_member(void **state)
 {
-    struct bed t = bed_of((struct cluster_options){.seed = 3, UNKNOWING});
+    struct bed t = bed_of((struct cluster_options){.seed = 3});
     struct mk_logged e = {.tag = mk_logged_Level, .u.level = {UNKNOWN_LEVEL}};
     struct mk_group_status s;
 
@@ -105,7 +103,7 @@ static void test_the_liar_ran_up_the_terms(void **state)
 /* Its signature is needed, and the others have cut the entries that it lacks. */
 static void test_a_signer_fetches_snapshot_and_entries(void **state)
 {
-    struct bed t = bed_of((struct cluster_options){.seed = 6, UNKNOWING, .snapshot_entries = 16});
+    struct bed t = bed_of((struct cluster_options){.seed = 6, .snapshot_entries = 16});
 
     (void)state;
     world_crash(t.c->w, t.a);
@@ -126,7 +124,7 @@ static void test_a_signer_fetches_snapshot_and_entries(void **state)
 /* The member with the lowest point must not decide where the log ends. */
 static bool keeps_certified_writes(void)
 {
-    struct bed t = bed_of((struct cluster_options){.seed = 7, UNKNOWING});
+    struct bed t = bed_of((struct cluster_options){.seed = 7});
     struct cluster_owner v[3] = {{t.a, BIT(t.liar)}, {t.b, BIT(t.liar)}, {t.d, BIT(t.liar)}};
     bool kept;
 
@@ -299,7 +297,7 @@ static bool has_sealed_a_propose(void *arg)
  * new peer's owner is needed for the second order. */
 static void test_a_sealed_propose_is_completed_first(void **state)
 {
-    struct bed t = bed_of((struct cluster_options){.seed = 13, UNKNOWING, .spares = 1});
+    struct bed t = bed_of((struct cluster_options){.seed = 13, .spares = 1});
     unsigned stay = BIT(t.a) | BIT(t.b) | BIT(SPARE);
     struct mk_logged stop = {.tag = mk_logged_Level, .u.level = {UNKNOWN_LEVEL}};
     struct cluster_owner v[3] = {{t.a, BIT(t.liar)}, {t.b, BIT(t.liar)}, {t.d, BIT(t.liar)}};

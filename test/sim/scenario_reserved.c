@@ -2,7 +2,6 @@
  * seats"). Members are written as bits: 0x0e is members 1, 2 and 3. */
 #include "cluster.h"
 #include "prng.h"
-#include "raft_only.h"
 #include "toy.h"
 
 #include "base/protocol.h"
@@ -10,7 +9,6 @@
 #include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
-#include "net/net_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -121,8 +119,7 @@ static void test_any_member_may_come_late(void **state)
             world_crash(c->w, late);
         accept_release(c, FOUR & ~(1u << late));
         works(c, "1");
-        assert_int_equal(level_of(c),
-                         k >= 4 && world_uses_simplex() ? MK_PROTOCOL_NEWEST : mk_protocols.newest);
+        assert_int_equal(level_of(c), MK_PROTOCOL_NEWEST);
         assert_true(cluster_write_many(c, 50));
         c->o.unfounded = true;
         accept_release(c, 1u << late);
@@ -251,33 +248,11 @@ static void test_a_late_member_after_a_roster_change(void **state)
     (void)state;
     accept_release(c, 0x17);
     works(c, "1");
-    assert_int_equal(level_of(c), mk_protocols.newest);
+    assert_int_equal(level_of(c), MK_PROTOCOL_NEWEST);
     assert_int_equal(cluster_propose(c, 0x1f), 0);
     assert_true(cluster_until_state(c, 4, MK_GROUP_FOLLOWING, PATIENCE_MS));
     accept_release(c, 0x08);
     finish(c);
-}
-
-static void test_older_members(void **state)
-{
-    static const unsigned older[] = {0x01, 0x08, 0x03, 0x0c};
-
-    (void)state;
-    for (unsigned k = 0; k < 2 * MK_COUNT(older); k++) {
-        const unsigned old = older[k / 2];
-        struct cluster *c =
-            release_new((struct cluster_options){.seed = k,
-                                                 .trust = TRUSTS[k % 2],
-                                                 .old = old,
-                                                 .old_protocol = MK_PROTOCOL_RESERVED - 1});
-
-        accept_release(c, FOUR & ~old);
-        stays_blank(c, old == 0x0c ? 0 : 2, k < 4 ? "older program" : "waits for 3 of the 4");
-        accept_release(c, old);
-        assert_true(world_run_until(c->w, all_vote, c, PATIENCE_MS));
-        assert_int_equal(level_of(c), MK_PROTOCOL_RESERVED - 1);
-        finish(c);
-    }
 }
 
 /* Member 3 refuses everybody, and shows a Founding of its own making. Then it leaves. */
@@ -301,99 +276,6 @@ static void test_a_liar_misleads_nobody(void **state)
     works(c, "1");
     world_restart(c->w, 3);
     finish(c);
-}
-
-/* Member 3 poses as an older host to those members, until that time has passed or one is seated. */
-static void deceive(struct cluster *c, unsigned members, uint64_t ms)
-{
-    for (const uint64_t end = world_time(c->w) + ms; world_time(c->w) < end && world_step(c->w);) {
-        for (unsigned i = 0; i < 3; i++) {
-            const struct mk_group *g = cluster_group(c, i);
-            struct mk_link *l = g != NULL ? mk_net_link(g->outer, &c->peers[3]) : NULL;
-
-            if (l != NULL && (members >> i & 1) != 0)
-                l->protocols.newest = MK_PROTOCOL_STATEMENTS - 1;
-            if (g != NULL && g->found.known)
-                return;
-        }
-    }
-}
-
-static void assert_one_founding(struct cluster *c, bool is_simplex)
-{
-    world_crash(c->w, 3);
-    for (unsigned i = 0; i < 3; i++) {
-        for (unsigned k = 0; !cluster_group(c, i)->order.is_open; k++)
-            assert_true(k < 100000 && world_step(c->w));
-        assert_int_equal(cluster_group(c, i)->simplex != NULL, is_simplex);
-    }
-    assert_int_equal(cluster_set(c, "a", "1", PATIENCE_MS), 0);
-    cluster_free(c);
-}
-
-static void test_a_liar_that_names_two_protocols_splits_nothing(void **state)
-{
-    (void)state;
-    for (unsigned deceived = 1; deceived < 8 && world_uses_simplex(); deceived++) {
-        struct cluster *c =
-            release_new((struct cluster_options){.seed = deceived, .trust = MK_TRUST_MAJORITY});
-
-        c->deceived = true;
-        accept_release(c, FOUR);
-        deceive(c, deceived, PATIENCE_MS);
-        assert_one_founding(c, /* is_simplex= */ (deceived & (deceived - 1)) == 0);
-    }
-}
-
-/* The liar makes the quorum, and tells the truth after the restart of the member that it deceived.
- */
-static void test_members_that_disagree_wait_for_a_third(void **state)
-{
-    struct cluster *c = release_new((struct cluster_options){.trust = MK_TRUST_MAJORITY});
-    struct mk_group_status s;
-
-    (void)state;
-    if (!world_uses_simplex()) {
-        cluster_free(c);
-        return;
-    }
-    c->deceived = true;
-    accept_release(c, 0x0b);
-    deceive(c, 0x1, 10000);
-    cluster_status(c, 1, &s);
-    assert_non_null(strstr(s.why, "disagree"));
-    accept_release(c, 0x01);
-    stays_blank(c, 1, "disagree");
-    accept_release(c, 0x04);
-    deceive(c, 0x4, PATIENCE_MS);
-    assert_one_founding(c, /* is_simplex= */ false);
-}
-
-/* Hosts of 0.5.0 and 0.6.0 send no reports. In half of the runs, one upgraded member comes late. */
-static void test_released_hosts_found_with_the_others(void **state)
-{
-    static const unsigned older[] = {0x1, 0x4, 0x5};
-
-    (void)state;
-    for (unsigned k = 0; k < 4 * MK_COUNT(older) && world_uses_simplex(); k++) {
-        const bool knows_simplex = k % 2 != 0;
-        const unsigned late = k / 2 % 2 * 0x8;
-        struct cluster *c = release_new(
-            (struct cluster_options){.seed = k,
-                                     .trust = MK_TRUST_MAJORITY,
-                                     .old = older[k / 4],
-                                     .old_protocol = MK_PROTOCOL_STATEMENTS - !knows_simplex});
-
-        accept_release(c, FOUR & ~late);
-        works(c, "1");
-        accept_release(c, late);
-        assert_true(world_run_until(c->w, all_vote, c, PATIENCE_MS));
-        for (unsigned i = 0; i < 4; i++) {
-            assert_true(holds_reserved(c, i));
-            assert_int_equal(cluster_group(c, i)->simplex != NULL, knows_simplex);
-        }
-        finish(c);
-    }
 }
 
 /* Members accept in any order, some with new disks, and crash at any moment of the founding. */
@@ -440,19 +322,81 @@ static struct mk_machine *toy_with_revisions(void)
     return m;
 }
 
-static void test_the_first_write_meets_the_newest_revision(void **state)
+static void assert_first_write_is_at_newest(struct cluster *c, unsigned i)
+{
+    while (cluster_group(c, i) == NULL || mk_state_founding(cluster_group(c, i)->st) == NULL)
+        assert_true(world_step(c->w));
+    assert_int_equal(cluster_command(c, i, "set a first", 5000), 0);
+    assert_int_equal(mk_state_machine(cluster_group(c, i)->st)->revision, 2);
+    assert_int_equal(mk_group_level(cluster_group(c, i)), MK_PROTOCOL_NEWEST);
+}
+
+static void test_the_first_write_meets_the_newest_rules(void **state)
+{
+    enum { PRESENT, LATE, GONE, OUTDATED, WAYS };
+
+    (void)state;
+    for (unsigned k = 0; k < 8 * WAYS; k++) {
+        const unsigned way = k / 8, other = k / 2 % 4, asked = (other + 1) % 4;
+        struct cluster *c =
+            release_new((struct cluster_options){.seed = k,
+                                                 .trust = TRUSTS[k % 2],
+                                                 .old = way == OUTDATED ? 1u << other : 0,
+                                                 .machine = toy_with_revisions});
+
+        c->may_fail = true;
+        c->excuse = "upgrade it";
+        accept_release(c, way == LATE ? FOUR & ~(1u << other) : FOUR);
+        while (way == GONE && !mk_members_find(cluster_group(c, asked), &c->peers[other])->founded)
+            assert_true(world_step(c->w));
+        if (way == GONE)
+            world_crash(c->w, other);
+        assert_first_write_is_at_newest(c, asked);
+        cluster_free(c);
+    }
+}
+
+static void test_it_takes_a_quorum_of_upgraded_hosts(void **state)
 {
     (void)state;
-    for (unsigned k = 0; k < 8; k++) {
+    for (unsigned k = 0; k < 4; k++) {
         struct cluster *c = release_new((struct cluster_options){
-            .seed = k, .trust = MK_TRUST_MAJORITY, .machine = toy_with_revisions});
+            .seed = k, .trust = TRUSTS[k % 2], .old = 0x0c, .machine = toy_with_revisions});
 
-        accept_release(c, k < 4 ? FOUR : 0x07);
-        while (cluster_group(c, 1) == NULL || mk_state_founding(cluster_group(c, 1)->st) == NULL)
-            world_step(c->w);
-        assert_int_equal(cluster_command(c, 1, "set a first", 900), 0);
-        assert_int_equal(mk_state_machine(cluster_group(c, 1)->st)->revision, 2);
-        cluster_free(c);
+        c->may_fail = true;
+        c->excuse = "upgrade it";
+        if (k >= 2) /* a plain --found */
+            c->release_ms = 0;
+        accept_release(c, FOUR);
+        stays_blank(c, 0, "to be upgraded: 3 of the 4");
+        for (unsigned i = 0; i < 4; i++)
+            assert_false(cluster_group(c, i)->found.known);
+        c->old = 0x08;
+        accept_release(c, 0x04);
+        assert_first_write_is_at_newest(c, 0);
+        c->old = 0;
+        accept_release(c, 0x08);
+        finish(c);
+    }
+}
+
+/* The upgraded host holds nothing up, and leaves nobody behind when a second one comes. */
+static void test_a_founding_by_the_last_release_is_followed(void **state)
+{
+    (void)state;
+    for (unsigned k = 0; k < 2; k++) {
+        struct cluster *c =
+            release_new((struct cluster_options){.seed = k, .trust = TRUSTS[k], .old = 0x07});
+
+        accept_release(c, FOUR);
+        assert_true(world_run_until(c->w, all_vote, c, PATIENCE_MS));
+        assert_true(holds_reserved(c, 3));
+        assert_int_equal(cluster_command(c, 3, "set a first", 5000), 0);
+        c->old = 0x01;
+        accept_release(c, 0x06);
+        works(c, "2");
+        assert_int_equal(level_of(c), MK_PROTOCOL_OLDEST);
+        finish(c);
     }
 }
 
@@ -467,12 +411,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_lost_disks_found_nothing),
         cmocka_unit_test(test_members_remember_who_has_held_a_seat),
         cmocka_unit_test(test_a_late_member_after_a_roster_change),
-        cmocka_unit_test(test_the_first_write_meets_the_newest_revision),
-        RAFT_ONLY(test_older_members),
+        cmocka_unit_test(test_the_first_write_meets_the_newest_rules),
+        cmocka_unit_test(test_it_takes_a_quorum_of_upgraded_hosts),
+        cmocka_unit_test(test_a_founding_by_the_last_release_is_followed),
         cmocka_unit_test(test_a_liar_misleads_nobody),
-        cmocka_unit_test(test_a_liar_that_names_two_protocols_splits_nothing),
-        cmocka_unit_test(test_members_that_disagree_wait_for_a_third),
-        cmocka_unit_test(test_released_hosts_found_with_the_others),
         cmocka_unit_test(test_crashes_at_any_step),
     };
 

@@ -25,13 +25,8 @@
 
 static struct cluster *committee(uint64_t seed, enum mk_trust_rule trust, unsigned spares)
 {
-    struct cluster *c =
-        cluster_new(&(struct cluster_options){.seed = seed,
-                                              .n = 4,
-                                              .spares = spares,
-                                              .trust = trust,
-                                              .old = world_uses_simplex() ? 0 : ~0u,
-                                              .old_protocol = world_protocol(true)});
+    struct cluster *c = cluster_new(
+        &(struct cluster_options){.seed = seed, .n = 4, .spares = spares, .trust = trust});
 
     assert_true(cluster_until_ready(c, 10000));
     assert_true(cluster_write_many(c, 5));

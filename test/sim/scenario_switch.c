@@ -11,25 +11,16 @@
 
 /* --- when ------------------------------------------------------------------------------------- */
 
-static void it_waits_for_the_last_older_host_and_cannot_go_back(void **state)
+static void a_quorum_is_enough(void **state)
 {
     (void)state;
     for (unsigned n = 3; n <= 7; n += 2) {
         struct cluster *c = switch_on_raft((struct cluster_options){.seed = n, .n = n});
 
-        world_run(c->w, SOON_MS);
         world_crash(c->w, 0);
-        world_run(c->w, LATER_MS);
-        assert_true(cluster_write_many(c, 3));
-        assert_int_equal(mk_group_level(switch_leader(c)), OLDER);
-        world_restart(c->w, 0);
-        switch_upgrade(c);
+        switch_begin(c);
         UNTIL(c, switch_is_done(c, ~0u));
-        c->old = 1;
-        switch_reboot(c, 1);
-        assert_non_null(strstr(cluster_process(c, 0)->failed, "works at protocol 7"));
-        c->old = 0;
-        switch_reboot(c, 1);
+        world_restart(c->w, 0);
         switch_finish(c, ~0u, 2);
     }
 }
@@ -40,7 +31,7 @@ static void an_older_newcomer_is_refused_and_a_current_one_joins(void **state)
         switch_on_raft((struct cluster_options){.seed = 1, .spares = 1, .old = 0x10});
 
     (void)state;
-    switch_upgrade(c);
+    switch_begin(c);
     UNTIL(c, switch_is_done(c, 0xf) && switch_leader(c) != NULL);
     assert_int_equal(cluster_propose(c, 0x1f), MK_EREFUSED);
     c->old = 0;
@@ -68,10 +59,9 @@ static void a_retired_committee_stays_on_raft(void **state)
     mk_buf_done(&m);
     assert_int_equal(mk_group_retire(switch_leader(c), &r, NULL), 0);
     UNTIL(c, mk_state_retired(switch_leader(c)->st));
-    c->old = 0;
-    switch_reboot(c, 1);
+    cluster_allow_switch(c);
     world_run(c->w, LATER_MS);
-    assert_int_equal(mk_group_level(switch_leader(c)), OLDER);
+    assert_null(switch_leader(c)->simplex);
     cluster_free(c);
 }
 
@@ -82,7 +72,6 @@ static struct cluster *taking_the_trust(struct cluster_options o, unsigned roste
 
     o.n = 1;
     o.spares = 3;
-    o.old_protocol = OLDER;
     c = cluster_new(&o);
     assert_int_equal(cluster_set(c, "before", "kept", SOON_MS), 0);
     world_run(c->w, 2000);
@@ -90,20 +79,11 @@ static struct cluster *taking_the_trust(struct cluster_options o, unsigned roste
     return c;
 }
 
-static void taking_the_trust_is_the_switch_unless_a_host_is_older(void **state)
+static void taking_the_trust_is_the_switch(void **state)
 {
-    struct cluster *c;
-
     (void)state;
     switch_finish(taking_the_trust((struct cluster_options){.seed = 1}, 0xf), 0xf, 2);
     switch_finish(taking_the_trust((struct cluster_options){.seed = 2}, 0xe), 0xe, 2);
-    c = taking_the_trust((struct cluster_options){.seed = 3, .old = 8}, 0xf);
-    world_run(c->w, LATER_MS);
-    assert_true(mk_state_tolerates_liars(cluster_group(c, 3)->st) &&
-                switch_leader(c)->simplex == NULL);
-    c->old = 0;
-    switch_reboot(c, 8);
-    switch_finish(c, 0xf, 3);
 }
 
 /* --- power cuts ------------------------------------------------------------------------------- */
@@ -139,7 +119,7 @@ static void power_fails_at_each_step_while_clients_write(void **state)
             unsigned first;
 
             cluster_workload(c, 3, 200);
-            first = switch_upgrade(c);
+            first = switch_begin(c);
             cluster_workload(c, 3, 20);
             was_cut = cut_after(c, events, who == 2 ? 0xf : 1u << (first + who) % 4);
             UNTIL(c, switch_is_done(c, ~0u));
@@ -178,7 +158,7 @@ static void a_full_disk_only_delays_it(void **state)
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 4});
 
     (void)state;
-    switch_upgrade(c);
+    switch_begin(c);
     for (unsigned i = 0; i < 2; i++)
         world_disk_fail(c->w, i, "snap", MK_ENOSPACE, 1);
     UNTIL(c, cluster_group(c, 3)->switched.proof != NULL);
@@ -199,10 +179,10 @@ static void a_member_returns_from_before_it(void **state)
         const enum absence how = k % ABSENCES;
         const bool grows = k >= ABSENCES;
         struct cluster *c = switch_on_raft((struct cluster_options){.seed = k, .spares = 1});
-        const unsigned late = (switch_upgrade(c) + 1) % 4;
+        const unsigned late = (switch_begin(c) + 1) % 4;
 
         world_disk_copy(c->w, BACKUP, late, NULL);
-        UNTIL(c, how == AWAY               ? mk_group_level(switch_leader(c)) > OLDER
+        UNTIL(c, how == AWAY               ? switch_leader(c)->prepare.change != NULL
                  : how == AWAY_AFTER_ENTRY ? mk_order_has_ended(cluster_group(c, late))
                                            : switch_is_done(c, 0xf));
         world_isolate(c->w, late);
@@ -227,7 +207,7 @@ static void a_member_returns_from_before_it(void **state)
 static void a_member_that_missed_it_may_be_needed_to_end_it(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 5});
-    const unsigned first = switch_upgrade(c);
+    const unsigned first = switch_begin(c);
 
     (void)state;
     switch_leave_two(c, first);
@@ -241,9 +221,9 @@ static void a_member_that_missed_it_may_be_needed_to_end_it(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_waits_for_the_last_older_host_and_cannot_go_back),
+        cmocka_unit_test(a_quorum_is_enough),
         cmocka_unit_test(an_older_newcomer_is_refused_and_a_current_one_joins),
-        cmocka_unit_test(taking_the_trust_is_the_switch_unless_a_host_is_older),
+        cmocka_unit_test(taking_the_trust_is_the_switch),
         cmocka_unit_test(power_fails_at_each_step_while_clients_write),
         cmocka_unit_test(power_fails_at_each_step_of_taking_the_trust),
         cmocka_unit_test(a_full_disk_only_delays_it),

@@ -1,10 +1,10 @@
 /* Further groups of the same nodes: the pace of their switches, and the ordering at a founding. */
 #include "switch_bed.h"
 
-#include "group/core/hub_int.h"
+#include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/roster/founding.h"
 #include "group/roster/reserved.h"
-#include "state/ordering.h"
 #include "toy.h"
 
 static struct mk_id other_id(unsigned k)
@@ -33,6 +33,13 @@ static struct mk_group *open_other(struct cluster *c, unsigned i, unsigned k,
     return g;
 }
 
+static void date_stores(struct cluster *c)
+{
+    for (unsigned i = 0; i < c->n; i++)
+        mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
+    world_run(c->w, 1000);
+}
+
 static void a_node_leads_two_switches_at_a_time(void **state)
 {
     struct cluster *c =
@@ -41,9 +48,14 @@ static void a_node_leads_two_switches_at_a_time(void **state)
     uint64_t most = 0;
 
     (void)state;
+    date_stores(c);
     for (unsigned k = 0; k < MK_COUNT(v); k++) {
-        v[k] = open_other(c, k % 3, k / 3, other_id(k / 3));
-        v[k]->found.raft_id = k + 1; /* as an older host draws it */
+        const struct process *p = cluster_process(c, k % 3);
+        const struct mk_id id = other_id(k / 3);
+
+        mk_reserved_allow(p->env, p->store, &id, world_wall_ms(c->w, k % 3));
+        v[k] = open_other(c, k % 3, k / 3, id);
+        mk_found_take_reserved(v[k], k % 3, /* is_simplex= */ false);
         world_disk_speed(c->w, k % 3, 20000, 30000);
     }
     for (unsigned done = 0; done < MK_COUNT(v) / 3;) {
@@ -63,86 +75,87 @@ static void a_node_leads_two_switches_at_a_time(void **state)
     cluster_free(c);
 }
 
-/* Member 0 acts as if it had never left Raft: as a founder, or with a reserved seat. The last two
- * successors have a new stable id, as a rotated coalition's modules do. */
-static void a_successor_does_not_fall_back_to_raft(void **state)
+/* Each opens a new group, and those of `on_raft` store its Founding on Raft. */
+static void open_four(struct cluster *c, struct mk_group *ret[4], unsigned k, bool reserved,
+                      unsigned on_raft)
+{
+    const struct mk_id next = other_id(k);
+
+    for (unsigned i = 0; i < 4; i++) {
+        if (reserved)
+            mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
+                              world_wall_ms(c->w, i));
+        ret[i] = open_other(c, i, k, next);
+        if ((on_raft >> i & 1) != 0)
+            mk_found_take_reserved(ret[i], i, /* is_simplex= */ false);
+    }
+}
+
+static void close_four(struct mk_group *v[4])
+{
+    for (unsigned i = 0; i < 4; i++)
+        mk_group_close(v[i]);
+}
+
+/* Member 0 asks for Raft: with a reserved seat, and as a founder. */
+static void a_liar_cannot_found_on_raft(void **state)
 {
     struct cluster *c =
         cluster_new(&(struct cluster_options){.seed = 13, .n = 4, .trust = MK_TRUST_MAJORITY});
-    struct mk_group *hidden; /* from the liar's new groups, which would follow its ordering */
+    uint64_t ids[4] = {1};
+    struct mk_founding lie;
+    struct mk_group *v[4];
 
     (void)state;
-    for (unsigned i = 0; i < 4; i++)
-        mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
+    date_stores(c);
+    open_four(c, v, 0, /* reserved= */ true, 0x1);
     world_run(c->w, SOON_MS);
-    hidden = cluster_group(c, 0);
-    for (unsigned k = 0; k < 4; k++) {
-        const bool reserved = k % 2 == 1;
-        const struct mk_id next = other_id(k);
-        struct mk_group *v[4];
+    for (unsigned i = 1; i < 4; i++)
+        assert_true(v[i]->simplex != NULL && mk_group_level(v[i]) == MK_PROTOCOL_NEWEST);
+    close_four(v);
 
-        for (unsigned i = 0; i < 4; i++) {
-            if (reserved)
-                mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
-                                  world_wall_ms(c->w, i));
-            v[i] = open_other(c, i, k, k < 2 ? c->stable_id : next);
-        }
-        mk_list_del(&hidden->hub.node);
-        if (reserved)
-            mk_found_take_reserved(v[0], 0, /* is_simplex= */ false);
-        else
-            v[0]->found.raft_id = 1;
-        UNTIL(c, v[0]->drive.raft != NULL);
-        mk_list_add_tail(&hidden->hub.joined->groups, &hidden->hub.node);
-        world_run(c->w, SOON_MS);
-        for (unsigned i = 1; i < 4; i++)
-            assert_true(reserved ? v[i]->order.is_open &&
-                                       mk_founding_is_tagged(&v[i]->found.founding, MK_SEAT_SIMPLEX)
-                                 : !v[i]->found.known);
-        for (unsigned i = 0; i < 4; i++)
-            mk_group_close(v[i]);
-    }
+    open_four(c, v, 1, /* reserved= */ false, 0);
+    v[0]->options.found = false;
+    v[0]->found.raft_id = ids[0];
+    v[0]->mend.refilling = true; /* or it would draw another id */
+    world_run(c->w, SOON_MS);
+    lie = v[0]->plan;
+    for (unsigned i = 1; i < 4; i++)
+        ids[i] = v[i]->found.raft_id;
+    lie.raft_ids = (struct mk_raft_ids){ids, 4};
+    mk_member_send_all(v[0],
+                       &(struct mk_member_message){mk_member_message_Founding, .u.founding = lie});
+    world_run(c->w, SOON_MS);
+    for (unsigned i = 1; i < 4; i++)
+        assert_int_equal(mk_found_phase(v[i]), MK_FOUND_OFFERED);
+    close_four(v);
     cluster_free(c);
 }
 
-/* The liar holds its seat under the other ordering, and only member 1 sees that. */
-static void a_liar_does_not_split_a_reserved_founding(void **state)
+/* Two of four had stored it when their hosts were upgraded. The others could not found alone. */
+static void a_founding_that_was_begun_on_raft_is_finished(void **state)
 {
-    (void)state;
-    for (unsigned after_raft = 0; after_raft < 2; after_raft++) {
-        struct cluster *c =
-            cluster_new(&(struct cluster_options){.seed = 19, .n = 4, .trust = MK_TRUST_MAJORITY});
-        const struct mk_id next = other_id(0);
-        struct mk_group *v[4];
+    struct cluster *c =
+        cluster_new(&(struct cluster_options){.seed = 19, .n = 4, .trust = MK_TRUST_MAJORITY});
+    struct mk_group *v[4];
 
-        cluster_group(c, 0)->found.raft_id = 1; /* so it is founded on Raft */
-        for (unsigned i = 0; i < 4; i++)
-            mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
-        world_run(c->w, 1000);
-        world_cut(c->w, 0, 2);
-        world_cut(c->w, 0, 3);
-        for (unsigned i = 0; i < 4; i++) {
-            mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
-                              world_wall_ms(c->w, i));
-            v[i] = open_other(c, i, 0, after_raft ? c->stable_id : next);
-        }
-        mk_found_take_reserved(v[0], 0, /* is_simplex= */ after_raft);
-        for (unsigned i = 1; i < 4; i++) {
-            UNTIL(c, v[i]->found.known);
-            assert_int_equal(v[i]->simplex == NULL, after_raft);
-        }
-        for (unsigned i = 0; i < 4; i++)
-            mk_group_close(v[i]);
-        cluster_free(c);
+    (void)state;
+    date_stores(c);
+    open_four(c, v, 0, /* reserved= */ true, 0x6);
+    for (unsigned i = 0; i < 4; i++) {
+        UNTIL(c, v[i]->switched.proof != NULL && v[i]->simplex != NULL);
+        assert_int_equal(v[i]->found.raft_id, mk_reserved_id(i));
     }
+    close_four(v);
+    cluster_free(c);
 }
 
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_leads_two_switches_at_a_time),
-        cmocka_unit_test(a_successor_does_not_fall_back_to_raft),
-        cmocka_unit_test(a_liar_does_not_split_a_reserved_founding),
+        cmocka_unit_test(a_liar_cannot_found_on_raft),
+        cmocka_unit_test(a_founding_that_was_begun_on_raft_is_finished),
     };
 
     if (argc > 1)

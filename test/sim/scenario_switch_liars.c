@@ -32,13 +32,10 @@ static struct mk_logged switch_entry(const struct mk_group *g)
 static void a_leader_can_change_nothing_else_with_it(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 6});
-    struct mk_logged e = switch_entry(switch_leader(c));
+    struct mk_logged e;
 
     (void)state;
-    mk_level_propose(switch_leader(c), &e); /* below its level */
-    assert_true(cluster_write_many(c, 2));
-    switch_upgrade(c);
-    UNTIL(c, mk_group_level(switch_leader(c)) > OLDER);
+    switch_begin(c);
     e = switch_entry(switch_leader(c));
     assert_true(mk_switch_is_valid(switch_leader(c)->st, &e.u.reconfigure, 0));
     e.u.reconfigure.proposal.roster.peers.n--;
@@ -76,7 +73,6 @@ static struct mk_sx_snapshot log_around_the_switch(struct cluster *c, struct mk_
     struct mk_buf anchor = {0};
     struct mk_blob *v[3];
 
-    mk_level_propose(g, &(struct mk_logged){mk_logged_Level, .u.level = {OLDER + 1}});
     mk_prepare_close(g);
     world_run(c->w, 500);
     mk_sx_anchor_put(&anchor, &offer.block, offer.tail);
@@ -95,7 +91,7 @@ static struct mk_sx_snapshot log_around_the_switch(struct cluster *c, struct mk_
 static void entries_after_it_are_void_also_in_a_replay(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 7});
-    const unsigned first = switch_upgrade(c);
+    const unsigned first = switch_begin(c);
     const uint64_t end = log_around_the_switch(c, switch_leader(c)).index;
 
     (void)state;
@@ -110,7 +106,7 @@ static void entries_after_it_are_void_also_in_a_replay(void **state)
 static void rafts_last_state_is_not_taken_with_a_block(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 8});
-    const unsigned first = switch_upgrade(c), giver = (first + 2) % 4;
+    const unsigned first = switch_begin(c), giver = (first + 2) % 4;
     struct mk_sx_snapshot lie = log_around_the_switch(c, switch_leader(c)), stored;
     const unsigned late = switch_leave_two(c, first);
 
@@ -163,8 +159,7 @@ static void show_a_false_switch(struct cluster *c, struct mk_group *g, unsigned 
 static void a_false_switch_is_not_believed(void **state)
 {
     static const unsigned rosters[] = {0x1b, 0x3a, 0x7, 0xf};
-    struct cluster *c =
-        switch_on_raft((struct cluster_options){.seed = 9, .spares = 2, .old = 0x10});
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 9, .spares = 2});
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_roster former = c->roster;
 
@@ -232,7 +227,7 @@ static void former_founders_cannot_order_a_removal(void **state)
 static void an_unserved_offer_does_not_delay_it(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 21});
-    const unsigned first = switch_upgrade(c);
+    const unsigned first = switch_begin(c);
     struct mk_group *g = cluster_group(c, (first + 1) % 4);
     const struct mk_order_snapshot offer = {1000, {.size = 100}};
     const uint64_t from = cluster_group(c, first)->found.raft_id;
@@ -255,11 +250,11 @@ static void a_member_that_was_stopped_follows_it(void **state)
     (void)state;
     for (unsigned has_signed = 0; has_signed < 2; has_signed++) {
         struct cluster *c = switch_on_raft((struct cluster_options){.seed = 15});
-        const unsigned late = (switch_upgrade(c) + 1) % 4;
+        const unsigned late = (switch_begin(c) + 1) % 4;
         struct mk_group *g = cluster_group(c, late);
 
         c->deceived = true;
-        UNTIL(c, has_signed ? g->epoch.vouched != 0 : mk_group_level(g) > OLDER);
+        UNTIL(c, !has_signed || g->epoch.vouched != 0);
         assert_null(g->simplex);
         mk_group_fail(g, MK_ECONFLICT, "its leader has lied");
         UNTIL(c, g->simplex != NULL);
@@ -273,7 +268,7 @@ static void a_member_that_was_stopped_follows_it(void **state)
 static void an_outdated_seat_takes_no_vote_away(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 18});
-    const unsigned first = switch_upgrade(c), victim = (first + 1) % 4;
+    const unsigned first = switch_begin(c), victim = (first + 1) % 4;
     struct mk_logged e = {
         mk_logged_SignedSeat,
         .u.signed_seat.seat = {c->peers[victim], cluster_group(c, victim)->found.raft_id, 77}};
@@ -283,8 +278,6 @@ static void an_outdated_seat_takes_no_vote_away(void **state)
     mk_seat_message(&m, &c->deployment, 77);
     mk_sign(&c->keys[victim], mk_buf_bytes(&m), &e.u.signed_seat.signature);
     mk_buf_done(&m);
-    mk_level_propose(switch_leader(c),
-                     &(struct mk_logged){mk_logged_Level, .u.level = {OLDER + 1}});
     mk_level_propose(switch_leader(c), &e);
     e = switch_entry(switch_leader(c));
     mk_level_propose(switch_leader(c), &e);
@@ -302,6 +295,7 @@ static void it_follows_a_forced_removal(void **state)
 
     (void)state;
     assert_true(cluster_remove(c, 0xe, 1, 0, LATER_MS));
+    cluster_allow_switch(c);
     world_crash(c->w, 0);
     switch_finish(c, 0xe, 3);
 }
@@ -318,7 +312,7 @@ static void a_blank_member_leaves_a_false_founding(void **state)
         uint64_t ids[4];
 
         if (switched)
-            switch_upgrade(c);
+            switch_begin(c);
         world_run(c->w, SOON_MS);
         lie = cluster_group(c, 0)->found.founding;
         for (unsigned i = 0; i < 4; i++)
@@ -345,7 +339,7 @@ static void a_blank_member_leaves_a_false_founding(void **state)
 static void a_forced_removal_completes_it(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 11, .n = 5});
-    const unsigned liar = switch_upgrade(c), late = (liar + 1) % 5;
+    const unsigned liar = switch_begin(c), late = (liar + 1) % 5;
     struct cluster_owner owners[5];
 
     (void)state;
@@ -380,7 +374,7 @@ static void a_leader_that_never_begins_it_is_replaced(void **state)
     unsigned liar;
 
     (void)state;
-    c->old = 0;
+    cluster_allow_switch(c);
     switch_reboot(c, 1);
     world_run(c->w, 1000);
     UNTIL(c, switch_leader(c) != NULL);
@@ -398,7 +392,7 @@ static void a_leader_that_never_begins_it_is_replaced(void **state)
 static void a_leader_that_never_finishes_it_is_replaced(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 26});
-    const unsigned liar = switch_upgrade(c), kept_out = (liar + 1) % 4;
+    const unsigned liar = switch_begin(c), kept_out = (liar + 1) % 4;
 
     (void)state;
     cluster_group(c, liar)->epoch.vouched = cluster_group(c, kept_out)->epoch.vouched = 2;
@@ -416,7 +410,7 @@ static void a_member_that_never_votes_does_not_prevent_it(void **state)
     struct mk_group *liar;
 
     (void)state;
-    c->old = 0;
+    cluster_allow_switch(c);
     world_crash(c->w, 0);
     cluster_lose_disk(c, 0);
     UNTIL(c, cluster_group(c, 0)->order.is_open);
@@ -432,7 +426,7 @@ static void a_member_that_keeps_reconnecting_does_not_prevent_it(void **state)
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 24});
 
     (void)state;
-    c->old = 0;
+    cluster_allow_switch(c);
     for (unsigned k = 0; !switch_is_done(c, 0xe); k++) {
         assert_true(k < 40);
         world_kill(c->w, 0);
@@ -440,23 +434,6 @@ static void a_member_that_keeps_reconnecting_does_not_prevent_it(void **state)
         world_restart(c->w, 0);
         world_run(c->w, 1500);
     }
-    switch_finish(c, 0xf, 2);
-}
-
-/* Below that level, it may be an older host. */
-static void an_absent_member_prevents_it_only_below_its_level(void **state)
-{
-    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 25});
-
-    (void)state;
-    world_crash(c->w, 0);
-    world_run(c->w, LATER_MS);
-    assert_false(switch_is_done(c, 0xe));
-    mk_level_propose(switch_leader(c),
-                     &(struct mk_logged){mk_logged_Level, .u.level = {OLDER + 1}});
-    UNTIL(c, switch_is_done(c, 0xe));
-    c->old = 0;
-    world_restart(c->w, 0);
     switch_finish(c, 0xf, 2);
 }
 
@@ -479,7 +456,6 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_leader_that_never_finishes_it_is_replaced),
         cmocka_unit_test(a_member_that_never_votes_does_not_prevent_it),
         cmocka_unit_test(a_member_that_keeps_reconnecting_does_not_prevent_it),
-        cmocka_unit_test(an_absent_member_prevents_it_only_below_its_level),
     };
 
     if (argc > 1)

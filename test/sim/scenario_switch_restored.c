@@ -16,7 +16,7 @@ static void a_disk_from_after_it_does_not_vote_at_once(void **state)
     struct mk_group *g;
 
     (void)state;
-    switch_upgrade(c);
+    switch_begin(c);
     world_run(c->w, SOON_MS);
     world_crash(c->w, 3);
     world_isolate(c->w, 3);
@@ -38,7 +38,7 @@ static void a_restored_member_does_not_vote_at_once(void **state)
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 17});
 
     (void)state;
-    switch_upgrade(c);
+    switch_begin(c);
     UNTIL(c, cluster_group(c, 3)->epoch.vouched != 0);
     world_disk_copy(c->w, BACKUP, 3, NULL);
     world_run(c->w, SOON_MS);
@@ -73,7 +73,7 @@ static void backups_apply_their_last_copy_after_listening(void **state)
     unsigned continued = 0;
 
     (void)state;
-    switch_upgrade(c);
+    switch_begin(c);
     for (unsigned i = 0; i < 3; i++)
         UNTIL(c, mk_order_has_ended(cluster_group(c, i)));
     for (unsigned i = 0; i < 3; i++)
@@ -97,7 +97,7 @@ static void backups_apply_their_last_copy_after_listening(void **state)
 static void a_sealed_log_may_be_the_last_copy(void **state)
 {
     struct cluster *c = switch_on_raft((struct cluster_options){.seed = 24});
-    const unsigned late = (switch_upgrade(c) + 1) % 4;
+    const unsigned late = (switch_begin(c) + 1) % 4;
     const struct mk_group *g = cluster_group(c, late);
 
     (void)state;
@@ -117,7 +117,7 @@ static void what_may_be_the_last_copy_is_set_aside(void **state)
     (void)state;
     for (unsigned how = 0; how < WAYS; how++) {
         struct cluster *c = switch_on_raft((struct cluster_options){.seed = 23});
-        const unsigned first = switch_upgrade(c), late = (first + 1) % 4;
+        const unsigned first = switch_begin(c), late = (first + 1) % 4;
         struct mk_group *g = cluster_group(c, late);
 
         if (how == UNCOMMITTED)

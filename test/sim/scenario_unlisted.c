@@ -1,7 +1,6 @@
 /* scenario_unlisted.c - members that the ACL's list of peers leaves out (spec/committees.md,
  * "Unlisted members"). Members are written as bits: 0x0b is members 0, 1 and 3. */
 #include "outsider.h"
-#include "raft_only.h"
 
 #include "collections/certificate.h"
 #include "group/group_int.h"

@@ -2,7 +2,10 @@
  * the committee's level, or runs another machine, is refused in words that name both sides. */
 #include "readers.h"
 
+#include "group/admin/insist.h"
+#include "group/core/order.h"
 #include "state/state_int.h"
+#include "toy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -254,6 +257,113 @@ static void test_an_old_newcomer_is_no_peer(void **state)
     cluster_free(c);
 }
 
+/* --- a quorum that insists ---------------------------------------------------------------------
+ */
+
+static uint16_t next_revision; /* of the program with which a member starts */
+
+static struct mk_machine *toy_of_next_revision(void)
+{
+    static struct mk_machine_ops ops[3];
+    struct mk_machine *m = toy_new();
+
+    ops[next_revision] = *m->ops;
+    ops[next_revision].revision = next_revision;
+    m->ops = &ops[next_revision];
+    return m;
+}
+
+static void upgrade_to(struct cluster *c, unsigned i, uint16_t revision)
+{
+    next_revision = revision;
+    c->old &= ~(1u << i);
+    if (world_is_up(c->w, i))
+        world_kill(c->w, i);
+    world_restart(c->w, i);
+    world_run(c->w, 3000);
+}
+
+/* As the nodes do whose owners have agreed. */
+static void insist(struct cluster *c, unsigned members)
+{
+    for (unsigned round = 0; round < 8; round++) {
+        for (unsigned i = 0; i < c->n; i++)
+            if ((members >> i & 1) != 0)
+                mk_insist_for_owners(cluster_group(c, i));
+        world_run(c->w, 1000);
+    }
+}
+
+static void assert_rules(struct cluster *c, uint16_t level, uint16_t revision)
+{
+    assert_int_equal(mk_group_level(cluster_group(c, 0)), level);
+    assert_int_equal(mk_state_machine(cluster_group(c, 0)->st)->revision, revision);
+}
+
+/* Member 3 holds the upgrade back, and leads if it runs. Member 2 lacks revision 2. */
+static void test_a_quorum_goes_on_without_a_host(void **state)
+{
+    enum { OLD_RELEASE, OLD_PROGRAM, ABSENT, WAYS };
+
+    (void)state;
+    for (unsigned k = 0; k < 2 * WAYS; k++) {
+        const unsigned way = k / 2;
+        const uint16_t level = way == OLD_PROGRAM ? MK_PROTOCOL_NEWEST : MK_PROTOCOL_OLDEST;
+        struct mk_group_status s;
+        struct cluster *c;
+
+        next_revision = 0;
+        c = cluster_new(
+            &(struct cluster_options){.seed = 630 + k,
+                                      .n = 4,
+                                      .trust = k % 2 != 0 ? MK_TRUST_MAJORITY : MK_TRUST_ALL,
+                                      .old = way == OLD_PROGRAM ? 0 : 0xf,
+                                      .machine = toy_of_next_revision});
+        c->may_fail = true;
+        c->excuse = "upgrade it";
+        assert_int_equal(cluster_set(c, "a", "1", 10000), 0);
+        for (unsigned i = 0; i < 3; i++)
+            upgrade_to(c, i, i < 2 ? 2 : 1);
+        assert_int_equal(mk_group_transfer(cluster_group(c, 0), &c->peers[3]), 0);
+        if (way == ABSENT)
+            world_crash(c->w, 3);
+        world_run(c->w, 5000);
+        assert_true(way == ABSENT || cluster_leader(c) == 3);
+        assert_true(mk_insist_is_held_back_by(cluster_group(c, 2), &c->peers[3]));
+        assert_false(mk_insist_is_held_back_by(cluster_group(c, 2), &c->peers[0]));
+        assert_int_equal(mk_insist_check(cluster_group(c, 0), MK_PROTOCOL_NEWEST, 2, NULL), 0);
+        assert_int_equal(mk_insist_check(cluster_group(c, 2), MK_PROTOCOL_NEWEST, 2, NULL),
+                         MK_ENOTSUP);
+
+        insist(c, 0x3);
+        world_run(c->w, 15000); /* their consent lapses */
+        insist(c, 0x6);
+        if (k % 2 != 0) { /* a liar logs the steps anyway */
+            const struct mk_logged steps[] = {{mk_logged_Level, .u.level = {MK_PROTOCOL_NEWEST}},
+                                              {mk_logged_Revise, .u.revise = {MK_STR("toy"), 1}}};
+
+            for (size_t i = 0; i < MK_COUNT(steps); i++)
+                assert_int_equal(mk_order_submit(cluster_group(c, 1), &steps[i], NULL), 0);
+            world_run(c->w, 3000);
+        }
+        assert_rules(c, level, 0);
+
+        c->deceived = true; /* member 3 passes the entry that stops it */
+        insist(c, 0x7);
+        assert_rules(c, MK_PROTOCOL_NEWEST, 1);
+        assert_int_equal(mk_insist_check(cluster_group(c, 2), MK_PROTOCOL_NEWEST, 1, NULL),
+                         MK_EEXISTS);
+        assert_int_equal(cluster_set(c, "a", "2", 10000), 0);
+        if (way != ABSENT) {
+            cluster_status(c, 3, &s);
+            assert_non_null(strstr(s.why, "upgrade it"));
+        }
+        upgrade_to(c, 3, 1);
+        c->deceived = false;
+        end(c);
+    }
+}
+
 static struct cluster *at_rest(uint64_t seed)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed});
@@ -379,6 +489,7 @@ int main(void)
         cmocka_unit_test(test_a_log_is_refused_to_another_machine),
         cmocka_unit_test(test_a_log_without_a_machine_is_taken_over_once),
         cmocka_unit_test(test_an_old_newcomer_is_no_peer),
+        cmocka_unit_test(test_a_quorum_goes_on_without_a_host),
         cmocka_unit_test(test_a_command_whose_session_ended_gets_a_new_one),
         cmocka_unit_test(test_a_command_that_was_applied_gets_no_new_session),
         cmocka_unit_test(test_a_retry_is_unknown_after_its_session_was_evicted),

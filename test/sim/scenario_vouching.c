@@ -13,15 +13,13 @@
 
 enum committee { DEFAULT_TRUST, SIMPLEX, MAJORITY_ON_RAFT, COMMITTEES };
 
-/* One member of an earlier release keeps a committee on Raft. */
 static void open_committee(enum committee which, uint64_t seed)
 {
     bed_open(
         (struct cluster_options){.seed = seed,
                                  .n = which == DEFAULT_TRUST ? 3 : 4,
                                  .trust = which == DEFAULT_TRUST ? MK_TRUST_ALL : MK_TRUST_MAJORITY,
-                                 .old = which == MAJORITY_ON_RAFT ? 1u << 3 : 0,
-                                 .old_protocol = MK_PROTOCOL_STATEMENTS - 1});
+                                 .on_raft = which == MAJORITY_ON_RAFT});
     assert_int_equal(cluster_group(bed.c, 0)->simplex != NULL, which == SIMPLEX);
 }
 

@@ -234,8 +234,7 @@ static bool is_switching(void *arg)
 
 static void begin_switch(struct cluster *c)
 {
-    c->old = 0;
-    world_use_simplex(true);
+    cluster_allow_switch(c);
     for (unsigned i = 0; i < c->n; i++) {
         world_kill(c->w, i);
         world_restart(c->w, i);
@@ -268,10 +267,7 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
         plan_trust(&plan);
     if (days == 0 && bug == NULL && seed % far_every == 2) /* a hunt wants many operations */
         plan_distance(&plan);
-    if (switches) {
-        plan.o.old = ~0u;
-        plan.o.old_protocol = MK_PROTOCOL_STATEMENTS - 1;
-    }
+    plan.o.on_raft = switches;
     running = &plan;
     c = cluster_new(&plan.o);
     if (plan.o.attest != NULL)

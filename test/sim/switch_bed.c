@@ -11,8 +11,7 @@ struct cluster *switch_on_raft(struct cluster_options o)
 
     o.n = o.n != 0 ? o.n : 4;
     o.trust = MK_TRUST_MAJORITY;
-    o.old |= 1;
-    o.old_protocol = OLDER;
+    o.on_raft = true;
     c = cluster_new(&o);
     assert_true(cluster_until_ready(c, SOON_MS));
     assert_int_equal(cluster_set(c, "before", "kept", SOON_MS), 0);
@@ -36,10 +35,9 @@ struct mk_group *switch_leader(struct cluster *c)
     return cluster_leader(c) >= 0 ? cluster_group(c, (unsigned)cluster_leader(c)) : NULL;
 }
 
-unsigned switch_upgrade(struct cluster *c)
+unsigned switch_begin(struct cluster *c)
 {
-    c->old &= ~1u;
-    switch_reboot(c, 1);
+    cluster_allow_switch(c);
     UNTIL(c, switch_leader(c) != NULL && switch_leader(c)->prepare.change != NULL);
     return (unsigned)cluster_leader(c);
 }

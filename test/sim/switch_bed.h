@@ -12,20 +12,19 @@
 
 #define SOON_MS 10000u
 #define LATER_MS 60000u
-#define OLDER (MK_PROTOCOL_STATEMENTS - 1)
 #define BACKUP 12u /* a node that is not in use */
 
 #define UNTIL(c, condition)                                                    \
     for (const uint64_t end_ms = world_time((c)->w) + LATER_MS; !(condition);) \
     assert_true(world_step((c)->w) && world_time((c)->w) < end_ms)
 
-/** Member 0 is an older host. */
+/** A stored committee with the trust, which has yet to switch. */
 struct cluster *switch_on_raft(struct cluster_options o);
 /** Those members lose power together, and start again. */
 void switch_reboot(struct cluster *c, unsigned bits);
 struct mk_group *switch_leader(struct cluster *c);
-/** Upgrades the older host. Returns the leader, which is about to begin the switch. */
-unsigned switch_upgrade(struct cluster *c);
+/** Allows the switch. Returns the leader, which is about to begin the switch. */
+unsigned switch_begin(struct cluster *c);
 /** Of the members that are up. */
 bool switch_is_done(struct cluster *c, unsigned bits);
 /** Checks that the roster votes and writes on Simplex in that epoch, and frees c. */

@@ -532,8 +532,3 @@ bool world_uses_simplex(void)
 
     return uses_simplex || (!uses_raft && (setting == NULL || strcmp(setting, "1") != 0));
 }
-
-uint16_t world_protocol(bool has_trust)
-{
-    return has_trust && !world_uses_simplex() ? MK_PROTOCOL_STATEMENTS - 1 : 0;
-}

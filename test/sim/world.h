@@ -211,12 +211,10 @@ bool world_input(struct world *w, unsigned i, const char *name, const char *text
 bool world_input_end(struct world *w, unsigned i, const char *name, int status);
 
 /** Simplex orders the committees that are founded with a trust, as it does for users. With this, or
- * with SIM_RAFT=1 in the environment, Raft does in processes that boot from now on. */
+ * with SIM_RAFT=1 in the environment, new clusters with a trust are `on_raft` (cluster.h). */
 void world_use_raft(bool yes);
 /** Overrides both, for what exists only on Simplex. */
 void world_use_simplex(bool yes);
 bool world_uses_simplex(void);
-/** The `newest_protocol` of a member. Without Simplex, one with the trust is an older host. */
-uint16_t world_protocol(bool has_trust);
 
 #endif

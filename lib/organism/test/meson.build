@@ -116,7 +116,6 @@ test('scenario_withdrawal', executable('scenario_withdrawal', 'scenario_withdraw
      protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
 scenario_code = executable('scenario_code', 'scenario_code.c', dependencies: code_cluster_dep)
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
-test('on_raft_code', scenario_code, protocol: 'tap', env: organisms_env + ['SIM_RAFT=1'], suite: 'sim', timeout: 900)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)
 test('organism_room', executable('test_room', 'test_room.c', link_with: code_bed,

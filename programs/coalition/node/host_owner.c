@@ -1,6 +1,7 @@
 /* host_owner.c - see host_owner.h. */
 #include "host_owner.h"
 #include "host.h"
+#include "host/host_change.h"
 #include "node_address.h"
 #include "target.h"
 
@@ -9,7 +10,9 @@
 #include <internal/peer_status.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
+#include <mosaik/world.h>
 
+#include <stdio.h>
 #include <string.h>
 
 #define OWNER_ASK_MS 5000u
@@ -114,4 +117,69 @@ int host_owner_complain(const struct host_owner *o, int error, const struct mk_f
 void host_owner_pause(struct host_owner *o)
 {
     mk_loop_pause(o->site.loop, OWNER_PAUSE_MS);
+}
+
+static bool owner_is_open_for(const struct mk_proposal_view *v,
+                              const struct mk_proposal_header *own)
+{
+    const struct mk_proposal_header *h = &v->record.header;
+    size_t same = 0;
+
+    for (size_t i = 0; i < h->committees.n; i++) {
+        for (size_t k = 0; k < own->committees.n; k++) /* a body may follow their order */
+            same += mk_id_eq(&h->committees.v[i].deployment, &own->committees.v[k].deployment) &&
+                    (i == k || h->body.n == 0);
+    }
+    return !v->ended && mk_str_eq(h->kind, own->kind) && mk_bytes_eq(h->body, own->body) &&
+           same == own->committees.n && same == h->committees.n;
+}
+
+static int owner_agree(struct host_owner *o, struct mk_proposal_view *ret,
+                       struct mk_proposal_record r, struct mk_fault *reterr)
+{
+    mk_proposal_decide(&r, &o->key, /* agrees= */ true, mk_wall_ms(o->site.loop), &o->arena);
+    return mk_proposals_hand(&o->client, ret, &r, (struct mk_bytes){0}, (struct mk_bytes){0},
+                             &o->arena, reterr);
+}
+
+/* Two owners may have proposed the same at once. Agreeing to both lets either reach a quorum. */
+int host_owner_consent(struct host_owner *o, struct mk_proposal_view *ret,
+                       const struct proposal_kind *kind, struct mk_proposal_committees committees,
+                       struct mk_bytes body)
+{
+    const struct mk_proposal_header h = {.kind = mk_str_of(kind->name),
+                                         .expires_ms = mk_wall_ms(o->site.loop) +
+                                                       HOST_CHANGE_DAYS * MK_PROPOSAL_DAY_MS,
+                                         .committees = committees,
+                                         .body = body};
+    struct mk_proposal_views all = {0};
+    struct mk_fault why = {{0}};
+    bool found = false;
+    int rv = mk_proposals_list(&o->client, &all, &o->arena, &why);
+
+    for (size_t i = 0; rv == 0 && i < all.n; i++) {
+        struct mk_proposal_view v;
+
+        if (!owner_is_open_for(&all.v[i], &h))
+            continue;
+        rv = owner_agree(o, &v, all.v[i].record, &why);
+        if (rv == 0 && (!found || v.missing < ret->missing))
+            *ret = v;
+        found = true;
+    }
+    if (rv == 0 && !found)
+        rv = owner_agree(o, ret, mk_proposal_sign(&h, &o->key), &why);
+    return host_owner_complain(o, rv, &why);
+}
+
+void host_owner_print_consent(const struct mk_proposal_view *v)
+{
+    if (v->missing > 0)
+        printf("You agree to %.*s.\nWithin %u days, %u more of the owners must run:\n"
+               "  coalition host agree NODE %s\n",
+               (int)v->summary.n, v->summary.p, HOST_CHANGE_DAYS, v->missing, MK_HEX(&v->hash));
+    else
+        printf("You agree to %.*s, and so does a quorum. To wait for the change, run:\n"
+               "  coalition host agree NODE %s\n",
+               (int)v->summary.n, v->summary.p, MK_HEX(&v->hash));
 }

@@ -21,6 +21,13 @@ void host_owner_close(struct host_owner *o);
 [[nodiscard]] int host_owner_read_status(struct host_owner *o);
 /** The status for an error of a request to the node; 0 for none. */
 int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why);
+/** Agrees to each open proposal of that kind and body for exactly these committees, or else makes
+ * one. *ret is the one that lacks the fewest owners, lent from o. */
+int host_owner_consent(struct host_owner *o, struct mk_proposal_view *ret,
+                       const struct proposal_kind *kind, struct mk_proposal_committees committees,
+                       struct mk_bytes body);
+/** Says that the owner agrees to v, and what comes next. */
+void host_owner_print_consent(const struct mk_proposal_view *v);
 /** Runs the loop for a moment, between two requests. */
 void host_owner_pause(struct host_owner *o);
 

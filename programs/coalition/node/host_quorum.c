@@ -100,8 +100,9 @@ static int raise_propose(struct raising *r)
     if (r->n > 0)
         status = confirm(r->yes, "This proposes and agrees to raise the quorum, permanently.");
     if (status == 0 && r->n > 0)
-        status =
-            quorum_consent(&r->owner, &v, (struct mk_proposal_committees){r->committees, r->n});
+        status = host_owner_consent(&r->owner, &v, &quorum_kind,
+                                    (struct mk_proposal_committees){r->committees, r->n},
+                                    (struct mk_bytes){});
     if (status != 0)
         return status;
     if (r->words.json)
@@ -109,14 +110,8 @@ static int raise_propose(struct raising *r)
                              "components", r->labels, "missing", (json_int_t)v.missing));
     else if (r->n == 0)
         puts("Two thirds sign already.");
-    else if (v.missing > 0)
-        printf("You agree to %.*s.\nWithin %u days, %u more of the owners must run:\n"
-               "  coalition host agree NODE %s\n",
-               (int)v.summary.n, v.summary.p, HOST_CHANGE_DAYS, v.missing, MK_HEX(&v.hash));
     else
-        printf("You agree to %.*s, and so does a quorum. To wait for the change, run:\n"
-               "  coalition host agree NODE %s\n",
-               (int)v.summary.n, v.summary.p, MK_HEX(&v.hash));
+        host_owner_print_consent(&v);
     return 0;
 }
 

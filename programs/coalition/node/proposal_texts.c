@@ -5,7 +5,7 @@
 
 static const struct proposal_text *const proposal_texts[] = {
     &access_text,  &host_change_text,      &quorum_text, &recovery_text, &rotation_proposal_text,
-    &upgrade_text, &program_proposal_text,
+    &upgrade_text, &program_proposal_text, &finish_text,
 };
 
 const struct proposal_text *proposal_text_of(struct mk_str kind)

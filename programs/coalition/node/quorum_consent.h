@@ -5,10 +5,6 @@
 #include "host/quorum_kind.h"
 #include "host_owner.h"
 
-/** Agrees to each open proposal that raises the quorum of exactly these committees, or else makes
- * one. *ret is the one that lacks the fewest owners, lent from o. A status, after a complaint. */
-int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
-                   struct mk_proposal_committees committees);
 /** Agrees to the raise that comes with that change of hosts, if one does (coa_choices_next_rule()).
  * A status, after a complaint. */
 int quorum_consent_for_change(struct host_owner *o, const struct mk_proposal_header *change,

@@ -50,6 +50,56 @@ static void programs_add_late(json_t *findings, const struct health *h, uint64_t
     mk_buf_done(&what);
 }
 
+static bool programs_names(const struct health_member *by, const struct mk_peer *peer)
+{
+    const json_t *named = json_object_get(by->component, "held_back_by");
+
+    for (size_t i = 0; i < json_array_size(named); i++) {
+        const char *hex = json_string_value(json_array_get(named, i));
+
+        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The others' reports count, since a dishonest host would answer as an upgraded one. */
+static void programs_add_held_back(json_t *findings, const struct health *h)
+{
+    struct mk_buf what = {0};
+    json_t *by = json_array();
+    uint32_t reporters = 0;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct mk_peer *peer = &h->verdict.members[i].peer;
+        uint32_t naming = 0;
+        unsigned n = 0;
+
+        for (unsigned k = 0; k < h->n; k++) {
+            if (programs_names(&h->members[k], peer)) {
+                naming |= UINT32_C(1) << k;
+                n++;
+            }
+        }
+        if (2 * n < h->n)
+            continue;
+        reporters |= naming;
+        mk_buf_printf(&what, "%s %.16s", what.n > 0 ? "," : "the upgrade is held back by",
+                      MK_HEX(peer));
+    }
+    for (unsigned k = 0; k < h->n; k++)
+        if ((reporters >> k & 1) != 0)
+            json_array_append_new(by, json_id(&h->verdict.members[k].peer));
+    if (what.n > 0)
+        programs_add(
+            findings, "held_back", &what,
+            "its owner upgrades and starts it; to go on without it, the owners of a quorum "
+            "of upgraded hosts run `coalition upgrade NODE --finish`",
+            by);
+    json_decref(by);
+    mk_buf_done(&what);
+}
+
 /* A digest covers all scripts of a node, so only nodes with the same organisms are compared. */
 static bool programs_differ(const struct health_member *x, const struct health_member *y)
 {
@@ -128,6 +178,7 @@ void status_programs_add(json_t *findings, const struct health *h, bool is_organ
             newest = mk_max(newest, mk_reported_revision_of(h->members[i].said).known);
     }
     programs_add_late(findings, h, newest);
+    programs_add_held_back(findings, h);
     programs_add_failing(findings, h);
     if (is_organism)
         programs_add_different(findings, h);

@@ -24,7 +24,7 @@ struct proposing {
     struct words words; /* NODE, MODULE */
     struct reach reach;
     const char *component;
-    bool cancel, rollback, wait, yes;
+    bool cancel, finish, rollback, wait, yes;
 
     struct upgrade_target target;
     struct upgrade_history history;
@@ -436,14 +436,17 @@ static void propose_parse(struct proposing *p, int argc, char **argv)
         {"wait", 'w', NULL, "Also wait for the other owners to agree", .given = &p->wait},
         {"rollback", 0, NULL, "Return to the rules of the previous module, or of the one with HASH",
          .given = &p->rollback},
+        {"finish", 0, NULL, "Begin the rules that your node runs, without the hosts that lack them",
+         .given = &p->finish},
         {"cancel", 0, NULL, "Cancel your open proposal", .given = &p->cancel},
         OPTION_YES(&p->yes),
         {"timeout", 't', "S", "How long to wait for the result (default: 2m)",
          .ms = &p->reach.timeout_ms},
         {0},
     };
-    const struct syntax syntax = {.usage = "NODE MODULE\nNODE PROGRAM\nFILE MODULE --key "
-                                           "FILE\nNODE --rollback [HASH]\nNODE --cancel",
+    const struct syntax syntax = {.usage =
+                                      "NODE MODULE\nNODE PROGRAM\nFILE MODULE --key "
+                                      "FILE\nNODE --rollback [HASH]\nNODE --finish\nNODE --cancel",
                                   .options = options,
                                   .json = JSON_ONE,
                                   .least = 1,
@@ -452,7 +455,11 @@ static void propose_parse(struct proposing *p, int argc, char **argv)
     parse_command(&p->words, &syntax, argc, argv);
     if (p->cancel && p->rollback)
         wrong_usage("give either --rollback or --cancel");
-    if (p->words.n < 2 && !p->cancel && !p->rollback)
+    if (p->finish &&
+        (p->words.n > 1 || p->cancel || p->rollback || p->wait || p->reach.key != NULL))
+        wrong_usage("--finish takes only your NODE and --component; `coalition host agree` waits "
+                    "for the proposal, or withdraws from it");
+    if (p->words.n < 2 && !p->cancel && !p->rollback && !p->finish)
         wrong_usage("MODULE is missing: the file that `coalition build` has made");
 }
 
@@ -491,6 +498,8 @@ int cmd_upgrade(int argc, char **argv)
     int status;
 
     propose_parse(&p, argc, argv);
+    if (p.finish)
+        return upgrade_finish(p.words.v[0], p.component, p.yes, p.words.json);
     status = propose_native(&p, &done);
     if (status != 0 || done)
         return status;

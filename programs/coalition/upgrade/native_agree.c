@@ -71,7 +71,7 @@ static int consent_describe(const struct proposal_site *s, struct mk_buf *out,
 const struct proposal_text program_proposal_text = {
     &program_kind, consent_describe,
     "Your node restarts by itself when the others can spare it. The revision begins once every "
-    "owner has agreed; `coalition status` shows who is missing."};
+    "owner has agreed; `coalition status` shows who is missing, and how to go on without them."};
 
 static int consent_copy(struct native_copy *ret, struct host_owner *o,
                         const struct mk_proposal_view *v, const struct program_terms *t)

@@ -3,6 +3,7 @@
  *   cmd_upgrade.c       the command, which hands a proposal to the members
  *   upgrade_target.c    which organism the command means, and in whose name it acts
  *   upgrade_describe.c  what `host agree` shows of a proposal
+ *   upgrade_finish.c    --finish: going on without the hosts that hold an upgrade back
  *   upgrade_missed.c    in `host agree`: consent to modules that came into force without this host
  *   upgrade_withdraw.c  in `host agree`: withdraws consent from a module, and gives it again
  *   upgrade_rollback.c  the module that returns to earlier rules
@@ -13,6 +14,9 @@
 #include "code.h"
 #include "host/upgrade/upgrade.h"
 #include "proposal_texts.h"
+
+/** component may be NULL. A status, after a complaint. */
+int upgrade_finish(const char *dir, const char *component, bool yes, bool json);
 
 /* --- text (upgrade_text.c) -------------------------------------------------------------------- */
 

@@ -34,8 +34,6 @@ void mk_revise_greet(struct mk_group *g, struct mk_member *m);
 void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
 /** Do all members know a revision that is not in force? */
 bool mk_revise_due(const struct mk_group *g);
-/** The same, or do all linked members say that they know one? */
-bool mk_revise_is_expected(const struct mk_group *g);
 void mk_revise_propose(struct mk_group *g);
 /** A Revise entry was applied or refused. */
 void mk_revise_applied(struct mk_group *g);

@@ -15,6 +15,7 @@
  * it costs as much as a snapshot without the surfaces; operators compare what the members say
  * (`coalition committee --check`). */
 #include "group/admin/admin.h"
+#include "group/admin/insist.h"
 #include "group/core/distance.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -49,7 +50,7 @@ static uint16_t level_common(const struct mk_group *g)
         if (i != g->members.self && mk_level_takes_part(m))
             common = (uint16_t)mk_min(common, m->up ? m->newest : known.oldest);
     }
-    return common;
+    return (uint16_t)mk_max(common, mk_min(known.newest, mk_insist_goal(g).protocol));
 }
 
 /* Do all members know a later protocol, or later rules of the machine? */
@@ -102,14 +103,14 @@ unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t new
     mk_peer_hex(&m->peer, them);
     if (level > newest) {
         snprintf(detail, MK_REASON_MAX,
-                 "the group works at protocol %u; node %.16s knows protocols up to %u", level, them,
-                 newest);
+                 "the group works at protocol %u; node %.16s knows protocols up to %u: upgrade it",
+                 level, them, newest);
         return MK_CLOSE_OTHER_VERSION;
     }
     if (theirs > ours) {
         snprintf(detail, MK_REASON_MAX,
-                 "the group works at protocol %u; node %.16s knows protocols up to %u", theirs, us,
-                 ours);
+                 "the group works at protocol %u; node %.16s knows protocols up to %u: upgrade it",
+                 theirs, us, ours);
         return MK_CLOSE_OTHER_VERSION;
     }
     return 0;

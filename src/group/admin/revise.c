@@ -11,6 +11,7 @@
  * failed. As leader it then waits while only some members run that code, so that one which was
  * restarted early does not start the next attempt in the middle of a rolling upgrade. */
 #include "group/admin/admin.h"
+#include "group/admin/insist.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
@@ -157,13 +158,16 @@ static uint16_t revise_known_to_linked(const struct mk_group *g, const struct mk
 /* The newest revision of that layer that this member and all others know. */
 static uint16_t revise_common(const struct mk_group *g, const struct mk_machine *x, unsigned layer)
 {
-    uint16_t common = mk_revise_offered(g, x);
+    uint16_t common = mk_revise_offered(g, x), insisted;
 
     if (x->inner == NULL && revise_is_half_replaced(g))
         return x->revision;
     while (x->inner == NULL && common > x->revision &&
            !mk_closing_allows(g->st, x->revision, common))
         common--;
+    insisted = (uint16_t)mk_min(common, mk_insist_goal(g).revisions[layer]);
+    if (insisted > mk_max(x->revision, mk_revision_floor(x)))
+        return insisted;
     if (mk_state_log_is_untrusted(g->st)) {
         /* The state takes a founder for absent until its first clock reading. */
         common = (uint16_t)mk_min(
@@ -189,16 +193,6 @@ bool mk_revise_due(const struct mk_group *g)
         if (x->revision < x->ops->revision && x->revision < revise_common(g, x, layer))
             return true;
     return false;
-}
-
-bool mk_revise_is_expected(const struct mk_group *g)
-{
-    unsigned layer = 0;
-
-    for (const struct mk_machine *x = mk_state_machine(g->st); x != NULL; x = x->inner, layer++)
-        if (x->revision < revise_known_to_linked(g, x, layer))
-            return true;
-    return mk_revise_due(g);
 }
 
 void mk_revise_propose(struct mk_group *g)

@@ -7,6 +7,7 @@
  * supports another's request only once it has written the last, and after a pause. That bounds the
  * work which a faulty member can cause. */
 #include "group/admin/admin.h"
+#include "group/admin/insist.h"
 #include "group/core/distance.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -29,7 +30,8 @@ static bool stating_knows_is_due(const struct mk_group *g)
 {
     const struct mk_claim *own = stating_own(g, mk_claim_Knows);
     const uint16_t newest = mk_net_protocols(g->net).newest;
-    bool due = own != NULL ? own->u.knows.protocol != newest : newest > mk_state_level(g->st);
+    bool due =
+        own != NULL ? mk_knows_protocol(&own->u.knows) != newest : newest > mk_state_level(g->st);
     size_t layer = 0;
 
     for (const struct mk_machine *x = mk_state_machine(g->st); x != NULL; x = x->inner, layer++) {
@@ -39,6 +41,8 @@ static bool stating_knows_is_due(const struct mk_group *g)
             due |= layer >= own->u.knows.revisions.n ||
                    own->u.knows.revisions.v[layer].revision != mk_revise_offered(g, x);
     }
+    if (own != NULL && mk_knows_insists(&own->u.knows) != mk_insists(g))
+        due |= mk_insist_is_ahead(g);
     return due && mk_group_may(g, MK_SNAPSHOT) && mk_order_is(g, MK_ORDER_CAUGHT_UP);
 }
 
@@ -85,6 +89,8 @@ static void stating_submit_knows(struct mk_group *g)
         v[knows.revisions.n++] = (struct mk_known_revision){
             mk_hash(mk_str_bytes(mk_str_of(x->ops->name))), mk_revise_offered(g, x)};
     }
+    if (mk_insists(g))
+        knows.protocol |= MK_KNOWS_INSISTS;
     stating_submit(g, (struct mk_claim){mk_claim_Knows, .u.knows = knows});
 }
 

@@ -62,6 +62,11 @@ static bool restraints_migrating(const struct mk_group *g)
     return mk_state_is_below_floor(g->st) && mk_state_index(g->st) > 0;
 }
 
+static bool restraints_beginning(const struct mk_group *g)
+{
+    return g->found.is_beginning && !g->insist.has_stopped_waiting;
+}
+
 static bool restraints_in_doubt(const struct mk_group *g)
 {
     if (!g->options.skips || MK_PLANTED(UNDOUBTED_RESULT))
@@ -144,6 +149,8 @@ bool mk_group_may(const struct mk_group *g, enum mk_action action)
 
 int mk_group_check_serves(const struct mk_group *g, struct mk_fault *reterr)
 {
+    if (restraints_beginning(g))
+        return mk_fault(reterr, MK_ENOTLEADER, MK_BEGINNING);
     return mk_group_may(g, MK_SERVE) ? 0 : mk_fault(reterr, MK_ENOTLEADER, MK_MIGRATING);
 }
 

@@ -42,6 +42,8 @@ enum mk_action {
     X(REPLAYING, replaying, MK_REPORT | MK_ENDORSE | MK_SEAL | MK_SIGN_CHANGE | MK_SNAPSHOT) \
     /* Its state is below the floor, where old rules only replay (past/migration.h). */ \
     X(MIGRATING, migrating, MK_SERVE) \
+    /* It has founded the committee, which has yet to reach the newest rules (admin/insist.h). */ \
+    X(BEGINNING, beginning, MK_SERVE) \
     /* It has abandoned a run, or a vote on skipping one is not final (skips/doubts.h). */ \
     X(IN_DOUBT, in_doubt, MK_ANSWER | MK_ANSWER_HELD | MK_REPORT | MK_ENDORSE | MK_SNAPSHOT | \
                           MK_CHECKPOINT | MK_RELY | MK_DELETE_FILES) \
@@ -71,6 +73,7 @@ enum mk_action {
 enum mk_restraint { MK_RESTRAINTS(MK_RESTRAINT_NAME) };
 
 #define MK_MIGRATING "migrating: the stored state is being brought to the present rules"
+#define MK_BEGINNING "the new committee waits for a quorum of its members to begin the newest rules"
 
 /** true: no reason that holds now forbids it. */
 bool mk_group_may(const struct mk_group *g, enum mk_action action);

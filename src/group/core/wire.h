@@ -202,7 +202,8 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
  * Wake: an author's rule is about to run, so the receiver should log readings (core/present.c).
- * OlderHosts: for whose sake the sender would found on Raft, as bits (roster/choice.c).
+ * OlderHosts: ignored; a build of protocol 8 sends it before it takes its reserved seat.
+ * Insists: on Raft, the sender would begin what it knows without the others (admin/insist.h).
  * InForce: which WebAssembly module is (admin/code_in_force.h).
  * Consent: the first revision for which the sender takes commands (core/consent.h). */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
@@ -255,7 +256,8 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
     F(S, Consent, 47, mk_u32, consent)                    \
     F(S, OlderHosts, 52, mk_u32, older_hosts)             \
     F(S, Wake, 53, mk_unit, wake)                         \
-    F(S, Stopped, 54, mk_stopped, stopped)
+    F(S, Stopped, 54, mk_stopped, stopped)                \
+    F(S, Insists, 55, mk_bool, insists)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

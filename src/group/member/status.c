@@ -14,6 +14,7 @@
 #include "group/recovery/restored.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
+#include "group/roster/founding.h"
 #include "group/roster/reserved.h"
 #include "group/upkeep/undecided.h"
 #include "group/upkeep/warning.h"
@@ -51,6 +52,7 @@ const char *mk_group_state_name(enum mk_group_state s)
 /* Blank: whom the founder still waits for, or that there is no Founding yet. */
 static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
+    const struct mk_member *outdated = mk_founding_outdated_host(g);
     char peer[17];
     struct mk_carry_status carry;
     const char *advice = "";
@@ -69,6 +71,13 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
     if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
         snprintf(out, n, "waits for the founding from any member of the roster of epoch %llu",
                  (unsigned long long)g->reseat.ahead.epoch);
+        return;
+    }
+    if (outdated != NULL && (g->found.undecided || (g->options.found && g->members.self == 0))) {
+        snprintf(out, n,
+                 "waits for %.16s to be upgraded: %zu of the %zu members must run this version of "
+                 "coalition to found a committee",
+                 MK_HEX(&outdated->peer), mk_group_quorum(g), g->plan.roster.peers.n);
         return;
     }
     if (g->found.undecided) {
@@ -265,6 +274,8 @@ static enum mk_why status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256,
                  "no quorum seals the log, so writes wait: start the members that are down, or "
                  "remove the one that is at fault");
+    else if (mk_group_is(g, MK_RESTRAINT_BEGINNING))
+        snprintf(out, 256, MK_BEGINNING);
     else if (!mk_results_block(g, out) && !mk_group_may(g, MK_SERVE))
         snprintf(out, 256, MK_MIGRATING "%s",
                  mk_order_is(g, MK_ORDER_TAKES_DUE) ? "" : "; if this lasts, upgrade the leader");
@@ -307,7 +318,7 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     ret->generation = mk_removal_generation(g);
     ret->removable =
         g->life.state == MK_GROUP_FAILED && g->removals.possible && !mk_life_has_given_up(g);
-    ret->is_migrating = mk_group_is(g, MK_RESTRAINT_MIGRATING);
+    ret->is_migrating = mk_group_is(g, MK_RESTRAINT_MIGRATING) && !g->found.is_beginning;
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
     ret->damages = g->notices.n_damages;

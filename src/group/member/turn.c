@@ -16,6 +16,7 @@
 #include "env/shared.h"
 #include "group/admin/admin.h"
 #include "group/admin/described.h"
+#include "group/admin/insist.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
@@ -76,6 +77,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
 
     if (mk_group_may(g, MK_SUBMIT)) {
         at = mk_min(at, mk_level_deadline(g));
+        at = mk_min(at, mk_insist_deadline(g));
         at = mk_min(at, mk_time_deadline(g));
     }
     at = mk_min(at, mk_present_deadline(g));
@@ -139,6 +141,8 @@ static void turn_run_founded(struct mk_group *g)
     if (g->life.state == MK_GROUP_FAILED)
         return;
     mk_migration_turn(g);
+    if (mk_group_may(g, MK_SUBMIT))
+        mk_insist_turn(g);
     mk_pending_turn(g);
     is_whole = mk_group_may(g, MK_INSPECT);
     if (is_whole) {

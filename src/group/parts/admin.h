@@ -17,6 +17,15 @@ struct mk_level_part {
     struct mk_group_check check;
 };
 
+/** Beginning rules with a quorum. Each time is 0 while it does not apply.
+ * Also used by core. */
+struct mk_insist_part {
+    uint64_t consent_until_ns; /* of the owners */
+    uint64_t transfer_ns;      /* when it next asks a leader that lacks the rules for the lead */
+    uint64_t hold_until_ns;    /* when a founder serves even without them */
+    bool has_stopped_waiting;  /* it does */
+};
+
 /** This member's statements in an untrusted log. */
 struct mk_stating_part {
     uint64_t claim_ns;     /* no statement is submitted before */

@@ -104,7 +104,7 @@ struct mk_member {
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
     enum mk_seat_answer seat_told, seat_heard; /* reserved.c: on this conversation */
-    struct mk_older_hosts older_hosts;
+    bool insists, told_insists; /* insist.c: what it has said there, and what we have */
 
     struct mk_member_results results; /* results.c */
     struct mk_member_room room;       /* comeback.c */
@@ -180,7 +180,6 @@ struct mk_group {
     struct mk_removed_keys_part removed_keys;
     struct mk_found_part found;
     struct mk_reserved_part reserved;
-    struct mk_choice_part choice;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
     struct mk_ended_part ended;
@@ -205,6 +204,7 @@ struct mk_group {
     struct mk_apply_part apply;
     struct mk_stating_part stating;
     struct mk_level_part level;
+    struct mk_insist_part insist;
     struct mk_migration_part migration;
     struct mk_operate_part operate;
     struct mk_placement_part placement;

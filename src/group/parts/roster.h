@@ -5,13 +5,14 @@
 #include "group/parts/limits.h"
 
 /** This disk's identity, and the Founding.
- * Also used by core, certificates, skips, recovery, raft, transport, member, simplex. */
+ * Also used by core, certificates, admin, skips, recovery, raft, transport, member, simplex. */
 struct mk_found_part {
     uint64_t raft_id;
-    bool named;     /* the Raft id is durable: it may be named on links */
-    bool undecided; /* it may still take its reserved seat, and names Raft id 0 until then */
-    bool known;     /* the Founding is durable here, or being made so */
-    bool is_new;    /* this process has begun the log with the Founding, instead of joining */
+    bool named;        /* the Raft id is durable: it may be named on links */
+    bool undecided;    /* it may still take its reserved seat, and names Raft id 0 until then */
+    bool known;        /* the Founding is durable here, or being made so */
+    bool is_new;       /* this process has begun the log with the Founding, instead of joining */
+    bool is_beginning; /* this disk has, and the log has yet to reach the rules that it knows */
     struct mk_founding founding;
     struct mk_id offer; /* unless known: the hash of that, which waits for a quorum; ZERO: none */
     struct mk_arena mem;
@@ -21,17 +22,6 @@ struct mk_found_part {
 /** Founding with a quorum. */
 struct mk_reserved_part {
     uint64_t begin_ns; /* when it stops waiting for the rest; 0: no quorum is there */
-};
-
-/** Choosing the ordering of that founding. */
-struct mk_choice_part {
-    uint64_t lsn; /* of its report of older hosts; 0: none is being stored */
-};
-
-/** A member's report of older hosts, on its present conversation (choice.c). */
-struct mk_older_hosts {
-    uint32_t bits; /* by position in the first roster */
-    bool is_heard, is_told;
 };
 
 /** Whether a peer may take its reserved seat. */

@@ -31,9 +31,12 @@
 #include "state/ordering.h"
 
 #include <internal/cleanup.h>
+#include <internal/levels.h>
 #include <mosaik/wallet.h>
 #include <stdio.h>
 #include <string.h>
+
+#define FACT_BEGINNING "beginning" /* u8 1; see mk_found_part */
 
 enum mk_found_phase mk_found_phase(const struct mk_group *g)
 {
@@ -158,6 +161,7 @@ void mk_found_open(struct mk_group *g)
         found_draw_raft_id(g);
     if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
         g->found.known = true;
+    g->found.is_beginning = g->found.known && mk_store_get(g->disk, &pc, FACT_BEGINNING) == 0;
     mk_rejoin_open(g);
 }
 
@@ -168,7 +172,7 @@ void mk_found_withdraw(struct mk_group *g)
 
 void mk_found_forget(struct mk_group *g)
 {
-    g->found.named = g->found.known = g->found.undecided = false;
+    g->found.named = g->found.known = g->found.undecided = g->found.is_beginning = false;
     g->found.raft_id = 0;
     g->found.offer = MK_ZERO_ID;
 }
@@ -230,11 +234,21 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     mk_encode(&pc, &mk_founding_type, f);
     found_adopt(g, mk_buf_bytes(&pc));
     g->found.is_new = true;
+    g->found.is_beginning = mk_net_protocols(g->net).newest >= MK_PROTOCOL_INSISTING &&
+                            mk_founding_can_use_simplex(g) == mk_founding_uses_simplex(g, f);
+    if (g->found.is_beginning)
+        mk_store_set(g->disk, NULL, FACT_BEGINNING, MK_BYTES("\1", 1));
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
     mk_trusted_store(g);
     g->found.wait.cb = found_founding_stored;
     mk_store_wait(g->store, &g->found.wait, found_put_founding(g));
+}
+
+void mk_found_has_begun(struct mk_group *g)
+{
+    g->found.is_beginning = false;
+    mk_store_set(g->disk, NULL, FACT_BEGINNING, MK_BYTES(NULL, 0));
 }
 
 bool mk_group_began_log(const struct mk_group *g)
@@ -308,30 +322,31 @@ static bool found_is_possible(const struct mk_group *g)
         if (i != g->members.self &&
             (!g->members.v[i]->up || g->members.v[i]->founded || g->members.v[i]->raft_id == 0))
             return false;
-    return true;
+    return mk_founding_outdated_host(g) == NULL;
 }
 
-/* A liar could otherwise keep a successor on Raft, by naming the id of an older host. */
+/* A liar could otherwise keep the committee on Raft, by naming an id without the tag. */
 static bool found_falls_back(struct mk_group *g, const struct mk_founding *f)
 {
-    if (mk_founding_uses_simplex(g, f) || mk_founding_inherits(g) != MK_INHERITS_SIMPLEX)
+    if (mk_founding_uses_simplex(g, f) || !mk_founding_can_use_simplex(g))
         return false;
     for (size_t i = 0; i < f->raft_ids.n; i++) {
         struct mk_member *m = mk_members_find(g, &f->roster.peers.v[i]);
 
         if (m != NULL && f->raft_ids.v[i] != mk_seat_tagged(f->raft_ids.v[i], MK_SEAT_SIMPLEX))
             snprintf(m->detail, sizeof m->detail,
-                     "asks for Raft, which this component has left: upgrade or replace it");
+                     "asks for Raft, on which no such committee is founded: start it with an "
+                     "empty directory, or replace it");
     }
     return true;
 }
 
-/* An earlier release may have drawn the id. A damaged member's is named in a recovery. */
+/* A stored id may predate Simplex. A damaged member's is named in a recovery. */
 static bool found_id_is_outdated(const struct mk_group *g)
 {
     return g->life.state == MK_GROUP_BLANK && found_is_blank(g) && !g->mend.refilling &&
            g->found.raft_id != mk_seat_tagged(g->found.raft_id, MK_SEAT_SIMPLEX) &&
-           mk_founding_inherits(g) == MK_INHERITS_SIMPLEX;
+           mk_founding_can_use_simplex(g);
 }
 
 static void found_committee(struct mk_group *g)

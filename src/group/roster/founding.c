@@ -3,7 +3,6 @@
 
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
-#include "group/core/hub_int.h"
 #include "group/core/written.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
@@ -11,52 +10,7 @@
 
 bool mk_founding_can_use_simplex(const struct mk_group *g)
 {
-    return mk_trust_tolerates_liars(mk_trusted_at(g, 0), g->plan.roster.epoch) &&
-           mk_net_protocols(g->net).newest >= MK_PROTOCOL_STATEMENTS;
-}
-
-static bool founding_adds_older_host(const struct mk_group *g, const struct mk_roster *before)
-{
-    for (size_t i = 0; i < g->plan.roster.peers.n; i++) {
-        const struct mk_peer *p = &g->plan.roster.peers.v[i];
-        const struct mk_link *l = mk_net_link(g->outer, p);
-
-        if (!mk_roster_has(before, p) && l != NULL &&
-            mk_link_protocols(l).newest < MK_PROTOCOL_STATEMENTS)
-            return true;
-    }
-    return false;
-}
-
-static bool founding_is_within(const struct mk_group *g, const struct mk_roster *other)
-{
-    for (size_t i = 0; i < g->plan.roster.peers.n; i++)
-        if (!mk_roster_has(other, &g->plan.roster.peers.v[i]))
-            return false;
-    return true;
-}
-
-/* Rotated modules and added organisms have new stable ids, so any committee of their hosts counts.
- */
-enum mk_inherited mk_founding_inherits(const struct mk_group *g)
-{
-    enum mk_inherited found = MK_INHERITS_NOTHING;
-
-    if (!mk_founding_can_use_simplex(g) || g->hub.joined == NULL)
-        return found;
-    mk_list_each_of (struct mk_group, other, &g->hub.joined->groups, hub.node) {
-        const bool is_predecessor = mk_id_eq(&other->stable_id, &g->stable_id);
-
-        if (other == g || !other->order.is_open || !mk_trusted_doubts(other))
-            continue;
-        if ((other->simplex != NULL || other->switched.proof != NULL) &&
-            (is_predecessor ? !founding_adds_older_host(g, mk_rosters_newest(other))
-                            : founding_is_within(g, mk_rosters_newest(other))))
-            return MK_INHERITS_SIMPLEX;
-        if (is_predecessor)
-            found = MK_INHERITS_RAFT;
-    }
-    return found;
+    return mk_trust_tolerates_liars(mk_trusted_at(g, 0), g->plan.roster.epoch);
 }
 
 bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f)
@@ -65,14 +19,32 @@ bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding
            mk_founding_is_tagged(f, mk_carry_has_founded(g) ? MK_SEAT_CARRIED : MK_SEAT_SIMPLEX);
 }
 
+bool mk_founding_is_outdated(const struct mk_member *m)
+{
+    return m->up && m->newest < mk_net_protocols(m->g->net).newest;
+}
+
+const struct mk_member *mk_founding_outdated_host(const struct mk_group *g)
+{
+    const struct mk_roster *first = &g->plan.roster;
+    size_t spare = first->peers.n - mk_trust_quorum(mk_seals_trust(g), first);
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (mk_founding_is_outdated(m) && mk_roster_has(first, &m->peer) && spare-- == 0)
+            return m;
+    }
+    return NULL;
+}
+
 /* --- a false Founding ------------------------------------------------------------------------- */
 
 void mk_founding_greet(struct mk_member *m)
 {
     const struct mk_group *g = m->g;
 
-    if (m->founded && g->order.is_open && mk_trusted_doubts(g) && !g->rejoin.sign_wait &&
-        mk_min(m->newest, mk_net_protocols(g->net).newest) >= MK_PROTOCOL_STATEMENTS)
+    if (m->founded && g->order.is_open && mk_trusted_doubts(g) && !g->rejoin.sign_wait)
         mk_member_send(m, &(struct mk_member_message){mk_member_message_Founding,
                                                       .u.founding = g->found.founding});
 }

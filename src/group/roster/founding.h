@@ -16,16 +16,18 @@ enum mk_found_phase {
 };
 
 enum mk_found_phase mk_found_phase(const struct mk_group *g);
+/** The log has reached the rules that this founder knows (admin/insist.h). */
+void mk_found_has_begun(struct mk_group *g);
 
-enum mk_inherited { MK_INHERITS_NOTHING, MK_INHERITS_RAFT, MK_INHERITS_SIMPLEX };
-
-/** Has the committee the trust from its first epoch, and does this build know Simplex? */
+/** Has the committee the trust from its first epoch? */
 bool mk_founding_can_use_simplex(const struct mk_group *g);
-/** The ordering of the component's other deployments with the trust on this node, or Simplex if all
- * its hosts share a committee on it. Unlike the protocols that hosts claim to know, a liar cannot
- * choose it. */
-enum mk_inherited mk_founding_inherits(const struct mk_group *g);
+/** false for a committee with that trust only if a release before 0.8 began it on Raft. */
 bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f);
+
+/** Is it linked with an earlier protocol than this member's? */
+bool mk_founding_is_outdated(const struct mk_member *m);
+/** One of the first roster, if so many are that the rest is no quorum; otherwise NULL. */
+const struct mk_member *mk_founding_outdated_host(const struct mk_group *g);
 
 /** Shows the Founding to a member that has one, so that it can compare. */
 void mk_founding_greet(struct mk_member *m);

@@ -9,18 +9,21 @@
  *   the log is older than the release, so no earlier disk can have run this deployment
  *   enough members to make a quorum agree, and none agrees that has met the holder of that seat
  *
- *   undecided --(a quorum agrees)-----------------> chooses the ordering, stores that Founding
+ *   undecided --(a quorum agrees)-----------------> stores that Founding
  *   undecided --(too many refuse for a quorum)----> draws a random id: an ordinary blank member
  *
- * An undecided member names Raft id 0. An ordinary founder of any release needs an id of everybody,
- * so it cannot found while anybody may still take a reserved seat. */
+ * An undecided member names Raft id 0. An ordinary founder needs an id of everybody, so it cannot
+ * found while anybody may still take a reserved seat.
+ *
+ * It takes a quorum of this protocol to begin, since only they can insist on the newest rules. An
+ * outdated member gets no answer before that: a yes would let it begin, and a no would cost it its
+ * seat. A founding that outdated members have begun among themselves is followed. */
 #include "group/roster/reserved.h"
 
 #include "group/core/core.h"
 #include "group/core/distance.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
-#include "group/roster/choice.h"
 #include "group/roster/founding.h"
 #include "state/carry.h"
 #include "state/ordering.h"
@@ -146,26 +149,17 @@ void mk_reserved_hello(struct mk_member *m)
         reserved_put(g->disk, FACT_SEATS_MET, met | UINT64_C(1) << at);
 }
 
-/* Its node runs, with a program that could not join once the level has risen without it. */
-static bool reserved_is_older(const struct mk_member *m)
-{
-    const struct mk_link *l = mk_net_link(m->g->outer, &m->peer);
-
-    return l != NULL && mk_link_protocols(l).newest < MK_PROTOCOL_RESERVED;
-}
-
 bool mk_reserved_is_vacant(const struct mk_member *m)
 {
-    return !m->up && reserved_is_unused(m) && !reserved_is_older(m);
+    return !m->up && reserved_is_unused(m);
 }
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
 void mk_reserved_greet(struct mk_member *m)
 {
-    mk_choice_greet(m);
     m->seat_told = MK_SEAT_UNANSWERED;
-    m->seat_heard = m->newest >= MK_PROTOCOL_RESERVED ? MK_SEAT_UNANSWERED : MK_SEAT_REFUSED;
+    m->seat_heard = MK_SEAT_UNANSWERED;
 }
 
 void mk_reserved_received(struct mk_member *m, bool agrees)
@@ -194,7 +188,7 @@ static void reserved_answer(struct mk_member *m)
     enum mk_seat_answer answer;
 
     if (!m->up || m->founded || m->raft_id != 0 ||
-        mk_min(m->newest, mk_net_protocols(m->g->net).newest) < MK_PROTOCOL_RESERVED)
+        (mk_founding_is_outdated(m) && mk_found_phase(m->g) == MK_FOUND_UNDECIDED))
         return;
     msg = (struct mk_member_message){mk_member_message_SeatIsFree,
                                      .u.seat_is_free = reserved_agrees(m)};
@@ -206,32 +200,54 @@ static void reserved_answer(struct mk_member *m)
 /* --- deciding --------------------------------------------------------------------------------- */
 
 struct reserved_tally {
-    size_t agreed, refused;        /* this member agrees */
-    bool founded;                  /* by one that agrees */
-    const struct mk_member *older; /* away, and of an older release; NULL: none */
+    size_t agreed, refused; /* this member agrees */
+    size_t current;         /* of those that agree, the ones that are not outdated */
+    size_t heard;           /* members for whose answer nobody need wait */
+    bool founded;           /* by one that agrees */
+    bool is_simplex;
 };
-
-static struct reserved_tally reserved_count(const struct mk_group *g)
-{
-    struct reserved_tally t = {.agreed = 1};
-
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (i == g->members.self || !m->used || !mk_roster_has(&g->plan.roster, &m->peer))
-            continue;
-        if (!m->up && reserved_is_older(m))
-            t.older = m;
-        t.agreed += m->up && m->seat_heard == MK_SEAT_AGREED;
-        t.refused += m->up && m->seat_heard == MK_SEAT_REFUSED;
-        t.founded |= m->up && m->seat_heard == MK_SEAT_AGREED && m->founded;
-    }
-    return t;
-}
 
 static size_t reserved_quorum(const struct mk_group *g)
 {
     return mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
+}
+
+static bool reserved_is_on_raft(const struct mk_member *m)
+{
+    return m->up && m->founded && m->raft_id == mk_reserved_id(reserved_position(m->g, &m->peer));
+}
+
+/* Releases before 0.8 could begin with the trust on Raft. That is believed only of so many members
+ * that one is honest, and the rest could not found without them. */
+static bool reserved_uses_simplex(const struct mk_group *g)
+{
+    size_t on_raft = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        on_raft += mk_roster_has(&g->plan.roster, &g->members.v[i]->peer) &&
+                   reserved_is_on_raft(g->members.v[i]);
+    return mk_founding_can_use_simplex(g) && on_raft + reserved_quorum(g) <= g->plan.roster.peers.n;
+}
+
+static struct reserved_tally reserved_count(const struct mk_group *g)
+{
+    struct reserved_tally t = {
+        .agreed = 1, .current = 1, .heard = 1, .is_simplex = reserved_uses_simplex(g)};
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+        const bool agrees =
+            m->seat_heard == MK_SEAT_AGREED && !(t.is_simplex && reserved_is_on_raft(m));
+
+        if (i == g->members.self || !m->up || !mk_roster_has(&g->plan.roster, &m->peer))
+            continue;
+        t.agreed += agrees;
+        t.refused += m->seat_heard == MK_SEAT_REFUSED;
+        t.current += agrees && !mk_founding_is_outdated(m);
+        t.heard += m->seat_heard != MK_SEAT_UNANSWERED;
+        t.founded |= agrees && m->founded;
+    }
+    return t;
 }
 
 /* The first to store the Founding needs the permission to found, and gives the rest a moment. */
@@ -239,27 +255,17 @@ static void reserved_decide(struct mk_group *g)
 {
     const struct reserved_tally t = reserved_count(g);
     const size_t n = g->plan.roster.peers.n, quorum = reserved_quorum(g);
-    const bool may_begin = t.agreed >= quorum && g->options.found && t.older == NULL;
-    const struct mk_peer *disputed;
-    enum mk_choice choice;
-    bool is_due;
+    const bool may_begin = t.current >= quorum && g->options.found;
 
     if (!may_begin)
         g->reserved.begin_ns = 0;
     else if (g->reserved.begin_ns == 0)
         g->reserved.begin_ns = mk_now(g->env) + mk_members_patience_ns(g, RESERVED_GRACE_MS, 10);
-    if (!reserved_is_first_epoch(g) || t.refused > n - quorum) {
+    if (!reserved_is_first_epoch(g) || t.refused > n - quorum)
         mk_found_decline_reserved(g);
-        return;
-    }
-    is_due = (t.agreed >= quorum && t.founded) ||
-             (may_begin && (t.agreed + t.refused == n || mk_now(g->env) >= g->reserved.begin_ns));
-    if (is_due || g->choice.lsn != 0 || (t.agreed >= quorum && mk_choice_has_reports(g)))
-        mk_choice_report(g);
-    choice = is_due ? mk_choice_of(g, &disputed) : MK_CHOICE_OPEN;
-    if (choice != MK_CHOICE_OPEN)
-        mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)),
-                               choice == MK_CHOICE_SIMPLEX);
+    else if ((t.agreed >= quorum && t.founded) ||
+             (may_begin && (t.heard == n || mk_now(g->env) >= g->reserved.begin_ns)))
+        mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)), t.is_simplex);
 }
 
 void mk_reserved_turn(struct mk_group *g)
@@ -277,28 +283,19 @@ uint64_t mk_reserved_deadline(const struct mk_group *g)
 
     if (mk_found_phase(g) != MK_FOUND_UNDECIDED)
         return UINT64_MAX;
-    return mk_min(mk_choice_deadline(g), begin_ns > mk_now(g->env) ? begin_ns : UINT64_MAX);
+    return begin_ns > mk_now(g->env) ? begin_ns : UINT64_MAX;
 }
 
 void mk_reserved_explain(const struct mk_group *g, char *out, size_t n)
 {
     const struct reserved_tally t = reserved_count(g);
-    const struct mk_peer *disputed;
 
-    if (mk_choice_of(g, &disputed) == MK_CHOICE_OPEN && disputed != NULL)
-        snprintf(out, n,
-                 "waits for another member to run the release, since those that do disagree on "
-                 "whether %.16s runs 0.5.0 or earlier",
-                 MK_HEX(disputed));
-    else if (t.agreed >= reserved_quorum(g) && t.older != NULL)
-        snprintf(out, n,
-                 "waits for %.16s, whose older program could not join later: its owner must accept "
-                 "the release, upgrade, or stop the node",
-                 MK_HEX(&t.older->peer));
-    else if (t.agreed >= reserved_quorum(g))
+    if (t.current >= reserved_quorum(g))
         snprintf(out, n, "waits for the founding");
     else
-        snprintf(out, n, "waits for %zu of the %zu members to run the release; %zu can found it%s",
-                 reserved_quorum(g), g->plan.roster.peers.n, t.agreed,
-                 t.refused > 0 ? ", and a member with a new disk or an older program cannot" : "");
+        snprintf(out, n,
+                 "waits for %zu of the %zu members to run the release; %zu can found it%s%s",
+                 reserved_quorum(g), g->plan.roster.peers.n, t.current,
+                 t.refused > 0 ? ", and a member with a new disk cannot" : "",
+                 t.agreed > t.current ? "; another must upgrade coalition first" : "");
 }

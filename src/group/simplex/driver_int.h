@@ -140,10 +140,9 @@ struct mk_sx {
     } journal;
     uint64_t waiter_at; /* the last index when somebody here waited for a certificate */
     struct {
-        uint64_t number;        /* of the last own input */
-        uint64_t reading_at;    /* the index of the last own clock reading */
-        bool has_refused;       /* a command, for lack of room or of a revision */
-        uint64_t revised_by_ns; /* until when a new log waits for its revisions */
+        uint64_t number;     /* of the last own input */
+        uint64_t reading_at; /* the index of the last own clock reading */
+        bool has_refused;    /* a command, for lack of room */
     } queues;
     struct {
         uint64_t view, view_ns; /* the present one, and when it began */
@@ -405,8 +404,6 @@ uint64_t mk_sx_stored_by(const struct mk_member *m);
 void mk_sx_describe(const struct mk_group *g, struct mk_group_status *io);
 bool mk_sx_warn(const struct mk_group *g, bool of_disk, char ret[MK_REASON_MAX]);
 
-/** Is the log new, and about to reach later revisions? Commands then wait. */
-bool mk_sx_awaits_revisions(const struct mk_sx *x);
 /** Is it live, with the disk of its seat, and no longer rejoining? m may be NULL. */
 bool mk_sx_can_sign(const struct mk_member *m);
 /** The stored snapshot, lent until the next one. false: there is none, or it is malformed. */

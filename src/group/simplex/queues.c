@@ -13,6 +13,7 @@
 #include "group/core/wake.h"
 #include "group/core/consent.h"
 #include "group/core/present.h"
+#include "group/core/restraints.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
 #include "state/write_check.h"
@@ -381,7 +382,8 @@ struct queues_hold {
 static bool queues_is_held(const struct mk_sx *x, struct queues_hold hold, struct mk_bytes input)
 {
     return (hold.is_busy && queues_can_wait(input)) ||
-           (hold.lacks_time && mk_sx_input_is_command(input)) ||
+           (mk_sx_input_is_command(input) &&
+            (hold.lacks_time || mk_group_is(x->g, MK_RESTRAINT_BEGINNING))) ||
            (hold.gathers_readings && queues_is_reading(input)) ||
            (hold.lacks_consent && mk_consent_is_needed(x->g, input));
 }

@@ -8,6 +8,7 @@
  * Each value follows from the members' last reports, and is sent when it changes. So nothing is
  * stored, a passing objection leaves no trace, and an idle group sends nothing. */
 #include "group/core/core.h"
+#include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
 
@@ -87,7 +88,7 @@ struct mk_member *mk_sx_hub(struct mk_group *g)
         return NULL;
     m = role_holder(x, x->role.term);
     /* Its drivers would repeat what others did, or follow rules that are about to end. */
-    if (m == role_self(x) && (x->reads.goal == 0 || mk_sx_awaits_revisions(x)))
+    if (m == role_self(x) && (x->reads.goal == 0 || mk_group_is(g, MK_RESTRAINT_BEGINNING)))
         return NULL;
     return mk_sx_can_sign(m) && role_is_named(x, m) ? m : NULL;
 }
@@ -245,8 +246,6 @@ void mk_sx_role_turn(struct mk_sx *x)
     role_tell(x);
     if (!role_eq(&before, role_own(x)))
         mk_group_wake(x->g);
-    if (mk_sx_awaits_revisions(x))
-        mk_sx_wake_at(x, x->queues.revised_by_ns);
     hub = mk_sx_hub(x->g);
     if (hub != x->role.hub)
         mk_group_changed(x->g);

@@ -3,7 +3,6 @@
  * Every member writes the same beginning by itself: a header of view 0 and the Genesis, or else a
  * snapshot of a carried state or of Raft's last. One that joins such a committee has no log until
  * it has fetched a snapshot. */
-#include "group/admin/admin.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
@@ -12,8 +11,6 @@
 #include "group/roster/roster.h"
 #include "group/simplex/driver_int.h"
 #include "group/skips/doubts.h"
-
-#define START_REVISION_TIMEOUTS 10u /* a faulty member may never state what it knows */
 
 static void start_with_genesis(struct mk_sx *x)
 {
@@ -132,17 +129,10 @@ int mk_sx_open(struct mk_group *g, enum mk_order_start start, const struct mk_or
     mk_store_state(g->disk, &disk);
     x->seat.is_admitted = disk.vote == g->found.raft_id;
     x->opened_at = mk_sx_last(x);
-    if (start != MK_ORDER_FROM_STORE)
-        x->queues.revised_by_ns = mk_now(g->env) + START_REVISION_TIMEOUTS * mk_sx_timeout_ns(x);
     g->order.is_open = true;
     mk_life_move(g, x->seat.is_admitted ? MK_GROUP_FOLLOWING : MK_GROUP_LOST_DISK);
     mk_heads_start_after(g, x->opened_at);
     mk_stances_open(g);
     mk_group_wake(g);
     return 0;
-}
-
-bool mk_sx_awaits_revisions(const struct mk_sx *x)
-{
-    return mk_now(x->g->env) < x->queues.revised_by_ns && mk_revise_is_expected(x->g);
 }

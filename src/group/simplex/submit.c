@@ -30,8 +30,7 @@ static int submit_command(struct mk_sx *x, struct mk_pending *p, struct mk_fault
         return mk_fault_for(reterr, MK_ENOTSUP, MK_CAUSE_UNSIGNED, MK_WRITE_UNSIGNED);
     if (!mk_sx_is_available(x) || x->queues.has_refused)
         return 0;
-    if (!mk_sx_awaits_revisions(x) &&
-        (p->is_copy ? mk_sx_queue_copy : mk_sx_queue_own)(x, submit_input_of(p->input.entry)))
+    if ((p->is_copy ? mk_sx_queue_copy : mk_sx_queue_own)(x, submit_input_of(p->input.entry)))
         p->input.where = MK_INPUT_FORWARDED;
     else if (!p->is_copy) /* which must not hold up the others */
         x->queues.has_refused = true;

@@ -3,6 +3,7 @@
 
 #include "group/admin/admin.h"
 #include "group/admin/code_in_force.h"
+#include "group/admin/insist.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
@@ -18,7 +19,6 @@
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/roster/carry.h"
-#include "group/roster/choice.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
@@ -80,7 +80,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         mk_found_received(g, m, &msg->u.founding);
         break;
     case mk_member_message_OlderHosts:
-        mk_choice_received(m, msg->u.older_hosts);
+        break;
+    case mk_member_message_Insists:
+        mk_insist_received(m, msg->u.insists);
         break;
     case mk_member_message_SeatIsFree:
         mk_reserved_received(m, msg->u.seat_is_free);

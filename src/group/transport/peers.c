@@ -13,6 +13,7 @@
  * commands are routed again. */
 #include "group/admin/admin.h"
 #include "group/admin/code_in_force.h"
+#include "group/admin/insist.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
@@ -154,6 +155,7 @@ static void peers_member_up(struct mk_member *m)
     mk_results_greet(m);
     mk_limits_greet(m);
     mk_revise_greet(g, m); /* after the code that knows these revisions */
+    mk_insist_greet(m);
     mk_code_in_force_tell(g, m);
     mk_heads_greet(g, m);
     mk_switched_greet(m); /* before later rosters */

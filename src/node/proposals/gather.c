@@ -6,6 +6,7 @@
 
 #include "collections/signatures.h"
 #include "group/admin/access.h"
+#include "group/admin/insist.h"
 #include "group/core/core.h"
 #include "group/recovery/loss.h"
 #include "node/host/newest.h"
@@ -13,6 +14,7 @@
 #include "state/retirement.h"
 
 #include <internal/carry.h>
+#include <internal/cleanup.h>
 #include <internal/hosted.h>
 #include <mosaik/cause.h>
 #include <stdio.h>
@@ -295,6 +297,22 @@ int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
     if (rv != 0)
         return rv;
     return mk_group_change_access(h->group, &(struct mk_signed_access){*c, {x.v, x.n}}, reterr);
+}
+
+int mk_gather_finish(struct mk_node *n, const struct mk_id *deployment, uint16_t protocol,
+                     uint16_t revision, const struct mk_proposal_record *r, struct mk_fault *reterr)
+{
+    const struct mk_host *h = mk_node_newest_host(n, deployment);
+    struct mk_hosted present;
+
+    if (h == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "this node is not a member of the committee");
+    MK_TRY(mk_insist_check(h->group, protocol, revision, reterr));
+    if (!mk_hosted_state(n, &present, &h->deployment))
+        return mk_fault(reterr, MK_ENOTLEADER, "this node's member does not run");
+    MK_TRY(mk_seating_check_consent(n, &present, r, reterr));
+    mk_insist_for_owners(h->group);
+    return 0;
 }
 
 static struct gathering gather_renunciation_of(const struct mk_id *deployment,

@@ -6,6 +6,7 @@
 #include "node/host/carry.h"
 #include "node/host/freed.h"
 #include "collections/surface.h"
+#include "group/admin/insist.h"
 #include "group/core/room.h"
 #include "group/transport/replica.h"
 #include "group/core/clocks.h"
@@ -340,6 +341,19 @@ static void status_put_erasure(json_t *io, const struct mk_host *h)
                                       st.set_aside));
 }
 
+static void status_put_held_back(json_t *o, const struct mk_host *h)
+{
+    const struct mk_peers *peers = &mk_group_roster(h->group)->peers;
+    json_t *late = json_array();
+
+    for (size_t i = 0; i < peers->n; i++)
+        if (mk_insist_is_held_back_by(h->group, &peers->v[i]))
+            json_array_append_new(late, json_id(&peers->v[i]));
+    if (json_array_size(late) > 0)
+        json_object_set(o, "held_back_by", late);
+    json_decref(late);
+}
+
 static json_t *status_component_of(const struct mk_host *h)
 {
     const enum mk_disk_room room = mk_full_disk_room(h->group);
@@ -380,6 +394,7 @@ static json_t *status_component_of(const struct mk_host *h)
     if (st.is_migrating)
         json_object_set_new(o, "migrating", json_true());
     json_object_set_new(o, "revisions", status_revisions_of(h));
+    status_put_held_back(o, h);
     json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "check", status_check_of(h));
     json_object_set_new(o, "retired", status_retirement(h));

@@ -61,6 +61,7 @@ static int counter_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     uint8_t *value;
     size_t n;
 
+    MK_ASSERT(m->revision == m->ops->revision); /* no command comes before the newest rules */
     if (mk_decode(&c, &counter_command_type, command, NULL, NULL) != 0)
         return mk_refuse(a, "no such command");
     if (!mk_peer_eq(&c.writer, mk_apply_sender(a)))
@@ -118,6 +119,7 @@ struct mk_machine *counter_new(bool has_total, bool is_paced)
     static struct mk_surface_spec surfaces[2];
     static struct mk_machine_ops ops = {.name = "counter",
                                         .version = 1,
+                                        .revision = 1,
                                         .surfaces = surfaces,
                                         .apply = counter_apply,
                                         .query = counter_query,

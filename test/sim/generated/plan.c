@@ -160,6 +160,21 @@ static void plan_draw_askers(struct plan *p)
                  /* is_late= */ false);
 }
 
+/* An outdated liar is shut out, so no honest host may be absent too. */
+static void plan_draw_founding(struct plan *p)
+{
+    struct prng r = plan_prng(p, "founding");
+
+    p->is_early = p->returning == PLAN_NOBODY && prng_one_in(&r, 5);
+    if (!p->is_early)
+        return;
+    if (p->stopping == PLAN_NOBODY && prng_one_in(&r, 2))
+        p->outdated = p->liars;
+    if (p->n_rules < PLAN_RULES_MAX)
+        p->rules[p->n_rules++] =
+            (struct rule){kinds_named("own.Write"), ACTION_flood, p->liars, .ms = 20, .n = 1};
+}
+
 void plan_draw(struct plan *ret, unsigned n, unsigned seed)
 {
     struct prng r;
@@ -174,6 +189,7 @@ void plan_draw(struct plan *ret, unsigned n, unsigned seed)
         plan_draw_kind(ret, kinds_at(i), odds, flood_odds);
     if ((seed + 1) % 4 < 2)
         plan_draw_askers(ret);
+    plan_draw_founding(ret);
 }
 
 void plan_draw_for_node(struct plan *ret, unsigned seed)
@@ -190,6 +206,7 @@ void plan_draw_for_node(struct plan *ret, unsigned seed)
                  /* is_late= */ false);
     /* The rest describes a simulated run, and would only lengthen the plan's words. */
     ret->has_acl = ret->entries = ret->state_kb = ret->has_askers = ret->is_paced = 0;
+    ret->is_early = ret->outdated = 0;
     ret->returning = ret->stopping = PLAN_NOBODY;
     for (unsigned i = 0; i < ret->n; i++)
         ret->hosts[i] = plan_plain_host;
@@ -214,6 +231,8 @@ static const struct plan_number plan_numbers[] = {
     {"stopping", offsetof(struct plan, stopping), PLAN_NOBODY},
     {"askers", offsetof(struct plan, has_askers)},
     {"paced", offsetof(struct plan, is_paced)},
+    {"early", offsetof(struct plan, is_early)},
+    {"outdated", offsetof(struct plan, outdated)},
     {NULL},
 };
 static const struct plan_number host_numbers[] = {

@@ -54,6 +54,10 @@ struct plan {
     unsigned stopping;   /* the honest host that stops at the end; or PLAN_NOBODY */
     unsigned has_askers; /* askers.h */
     unsigned is_paced;   /* the queries count as an author's */
+    /* The lies begin with the founding, which a quorum does. The liars then state nothing about
+     * what they know, and send commands of their own. */
+    unsigned is_early;
+    unsigned outdated; /* of those, the ones that claim the last release, as bits */
     struct host hosts[CLUSTER_MEMBERS_MAX];
     struct rule rules[PLAN_RULES_MAX];
     size_t n_rules;

@@ -231,6 +231,28 @@ static void run_work(uint64_t ms)
     askers_work(ms);
 }
 
+static void run_begin_lies(void)
+{
+    run.lies_ms = world_time(run.c->w);
+    run.bound_ms = run_bound_ms();
+    run_note("the lies begin; a call may take %llu ms", (unsigned long long)run.bound_ms);
+    mk_list_each_of (struct liar, l, &liars, node)
+        floods_start(l);
+}
+
+/* The nodes have run for a while, so the members of a release take reserved seats. */
+static void run_accept_release(void)
+{
+    world_run(run.c->w, 2000);
+    run.c->release_ms = world_wall_ms(run.c->w, 0);
+    world_run(run.c->w, 10);
+    run.c->unaccepted = 0;
+    for (unsigned i = 0; i < run.c->n; i++) {
+        world_kill(run.c->w, i);
+        world_restart(run.c->w, i);
+    }
+}
+
 static void run_found(void)
 {
     const struct plan *p = run.plan;
@@ -240,19 +262,37 @@ static void run_found(void)
         &(struct cluster_options){.seed = p->seed,
                                   .n = p->n,
                                   .snapshot_entries = p->entries,
+                                  .old = p->outdated,
+                                  .release = p->is_early,
                                   .trust = p->n > 4 ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY,
                                   .acl = p->has_acl ? users_acl(p->n) : NULL,
                                   .machine = run_new_machine,
                                   .applied = run_applied});
     world_hash_bytes(run.c->w, false);
     run_shape_hosts();
-    for (unsigned i = 0; i < p->n; i++)
-        if (plan_is_liar(p, i))
-            liar_take_plan(liar_open(cluster_group(run.c, i)), p, i);
+    if (p->is_early)
+        run_accept_release();
+    for (unsigned i = 0; i < p->n; i++) {
+        struct mk_group *g = cluster_group(run.c, i);
+
+        if (!plan_is_liar(p, i))
+            continue;
+        liar_take_plan(liar_open(g), p, i);
+        if (p->is_early) {
+            g->stating.claim_ns = UINT64_MAX;
+            g->insist.has_stopped_waiting = true;
+        }
+    }
+    if (p->is_early) {
+        run_begin_lies();
+        run.bound_ms = RUN_SETUP_MS;
+    }
     if (!cluster_until_ready(run.c, RUN_SETUP_MS))
         run_fail(FAILURE_setup, "the committee is not founded");
     users_write(0);
     run_until_idle();
+    if (p->is_early)
+        run.bound_ms = run_bound_ms();
 }
 
 static bool run_logs_are_cut(void *index)
@@ -283,15 +323,6 @@ static void run_leave_behind(unsigned host)
     if (!world_run_until(run.c->w, run_logs_are_cut, &index, RUN_SETUP_MS))
         run_fail(FAILURE_setup, "the logs are not cut");
     world_restart(run.c->w, host);
-}
-
-static void run_begin_lies(void)
-{
-    run.lies_ms = world_time(run.c->w);
-    run.bound_ms = run_bound_ms();
-    run_note("the lies begin; a call may take %llu ms", (unsigned long long)run.bound_ms);
-    mk_list_each_of (struct liar, l, &liars, node)
-        floods_start(l);
 }
 
 /* The liars can now stall the committee. If they do, the members must say so. */
@@ -335,7 +366,8 @@ void run_play(const struct plan *p, struct outcome *ret, bool is_verbose)
     run_found();
     if (p->returning != PLAN_NOBODY)
         run_leave_behind(p->returning);
-    run_begin_lies();
+    if (!p->is_early)
+        run_begin_lies();
     if (p->returning != PLAN_NOBODY) {
         run.whole_ms = UINT64_MAX;
         run_work(RUN_WORK_MS);

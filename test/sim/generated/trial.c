@@ -107,6 +107,9 @@ static void trial_simplify(const struct trial *t)
     trial_set(t, &p->has_acl, 0);
     trial_set(t, &p->entries, 0);
     trial_set(t, &p->is_paced, 0);
+    trial_set(t, &p->outdated, 0);
+    if (p->outdated == 0)
+        trial_set(t, &p->is_early, 0);
     trial_set(t, &p->has_askers, 0);
     for (unsigned i = 0; i < p->n; i++) {
         struct plan plain = *p;

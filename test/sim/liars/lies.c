@@ -82,7 +82,6 @@ static void write_as(struct liars *l, struct written *ret, const struct mk_key *
 /* At any moment, and so at another index of each log. */
 static void log_switch(struct liars *l, struct mk_group *g)
 {
-    face_log(l, g, LIES, &(struct mk_logged){mk_logged_Level, .u.level = {MK_PROTOCOL_STATEMENTS}});
     face_log(
         l, g, LIES,
         &(struct mk_logged){mk_logged_Reconfigure,
@@ -99,7 +98,7 @@ static void write_own(struct liars *l, struct face *f)
          n > 0 && g != NULL && (world_uses_simplex() || mk_group_leads(g)); n--) {
         write_as(l, &w, g->key, wall_ms(l) + MK_WRITE_LIFE_MS, UINT64_MAX);
         face_log(l, g, LIES, &w.entry);
-        if (l->c->o.old_protocol >= MK_PROTOCOL_STATEMENTS && liars_draw(l, 3) == 0)
+        if (l->c->may_switch && liars_draw(l, 3) == 0)
             log_switch(l, g);
     }
 }

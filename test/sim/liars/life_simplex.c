@@ -134,8 +134,7 @@ static bool all_have_switched(void *arg)
 void live_through_switch(struct life *x)
 {
     audit_allow_roster(x->audit, audit_roster(x->audit));
-    x->c->old = ~0u;
-    x->c->o.old_protocol = MK_PROTOCOL_STATEMENTS;
+    cluster_allow_switch(x->c);
     for (unsigned i = 0; i < x->mode->n; i++) {
         world_kill(x->c->w, i);
         world_restart(x->c->w, i);

@@ -384,7 +384,7 @@ static bool is_settled(const struct life *x)
              (g->life.state != MK_GROUP_FOLLOWING && g->life.state != MK_GROUP_LEADING)))
             return false;
     }
-    return l != NULL && (x->c->old == 0 || l->simplex != NULL) && x->next == x->roster &&
+    return l != NULL && (!x->c->may_switch || l->simplex != NULL) && x->next == x->roster &&
            mk_group_settled(l);
 }
 
@@ -580,8 +580,7 @@ static void found(struct life *x, uint64_t seed)
     x->c->o.unfounded = true; /* or a wiped founder could begin another history */
     (void)settle(x);
     if (x->o->switches) {
-        x->c->old = ~0u;
-        x->c->o.old_protocol = MK_PROTOCOL_STATEMENTS;
+        cluster_allow_switch(x->c);
         restart(x, x->roster);
         world_run(x->w, 1500 + draw(x, 1200));
     }

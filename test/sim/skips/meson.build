@@ -30,8 +30,6 @@ foreach name, source : {'scenario_skips': 'scenarios.c', 'scenario_yielding': 'y
   exe = executable(name, source, 'jobs.c', 'outcomes.c', 'scenario_bed.c', 'senders.c', include_directories: inc,
                    dependencies: [mosaik_dep, sim_dep, cmocka_dep])
   test(name, exe, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
-  test('on_raft_' + name, exe, protocol: 'tap', env: on_raft + ['CMOCKA_MESSAGE_OUTPUT=TAP'],
-       suite: 'sim', timeout: 600)
 endforeach
 test('simplex_skips_sample', swarm_skips, protocol: 'tap', suite: 'sim', timeout: 900)
 test('simplex_skips_1000', swarm_skips, protocol: 'tap', env: ['SKIPS_SEEDS=1000'],

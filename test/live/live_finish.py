@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""A quorum goes on without a host that keeps the last release. Speaks TAP.
+
+  live_finish.py PROGRAM PREVIOUS
+
+PREVIOUS speaks the protocols of the last release.
+"""
+import os
+import sys
+from pathlib import Path
+
+from hosts_bed import FILE, ask, must, play_on_hosts, put
+from program import run
+from tap import PATIENCE, until
+
+PREVIOUS = os.path.abspath(sys.argv[2])
+HOSTS = ['north', 'south', 'east', 'west']
+QUORUM = HOSTS[:3]
+
+
+def upgrade(h, host):
+    h.kill(host)
+    del h.program[host]
+    h.start(host)
+
+
+def is_told_to_upgrade(host):
+    return 'knows protocols up to 8' in Path(f'{host}.log').read_text(encoding='utf-8')
+
+
+def newest(h, hosts):
+    return all(h.own(host).get('protocol') == 9 for host in hosts)
+
+
+def begin(h, ordering):
+    h.kill(*h.nodes)
+    os.mkdir(ordering)
+    os.chdir(ordering)
+    h.program.update(dict.fromkeys(HOSTS, PREVIOUS))
+    h.found(HOSTS, trusts_all=ordering == 'raft')
+    put('first')
+
+
+def finish(h, ordering):
+    for host in QUORUM:
+        upgrade(h, host)
+    put('second')
+    until(lambda: all(h.own(host).get('held_back_by') == [h.peer['west']] for host in QUORUM), 'West to be named')
+    assert (h.own('north')['ordering'], h.own('north')['protocol']) == (ordering, 8)
+    for command in 'status', 'doctor':
+        said = ' '.join(run(command, 'north').out.split())
+        assert 'held back by west' in said and 'coalition upgrade' in said and '--finish' in said, said
+    assert 'without west' in must('upgrade', 'north', '--finish', '--yes')
+    until(lambda: ask('host', 'agree', 'south', '--list')['proposals'], 'the proposal to reach South')
+    assert ask('upgrade', 'south', '--finish', '--yes')['missing'] == 1
+    until(lambda: '2 of the 3 owners' in must('host', 'agree', 'north', '--list'), 'North to count them')
+    assert h.own('north')['protocol'] == 8
+    told = must('host', 'agree', 'east', '--yes', '--timeout', PATIENCE)
+    assert 'begins protocol 9' in told and 'done in every committee' in told, told
+    until(lambda: newest(h, QUORUM), 'the new level')
+    put('third')
+    until(lambda: is_told_to_upgrade('west'), 'West to stop')
+    done = run('upgrade', 'north', '--finish', '--yes')
+    assert done.status == 1 and 'no host holds back' in done.err, done
+    upgrade(h, 'west')
+    until(lambda: newest(h, HOSTS), 'West to return')
+    must('committee', FILE, '--wait')
+    must('committee', FILE, '--check', '--key', 'operator.key', '--timeout', PATIENCE)
+
+
+def on_simplex(h):
+    """the owners of a quorum finish the upgrade; the host that is left out is told why, and returns once it is upgraded"""
+    begin(h, 'simplex')
+    finish(h, 'simplex')
+
+
+def on_raft(h):
+    """the same where every host is trusted"""
+    begin(h, 'raft')
+    finish(h, 'raft')
+
+
+sys.exit(1 if play_on_hosts([on_simplex, on_raft]) else 0)
