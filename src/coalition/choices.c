@@ -319,10 +319,14 @@ void coa_choices_put_writers(struct mk_buf *out, const struct coa_chooser *c)
     choices_put_clients(out, c->acl);
     if (c->is_issuer)
         return;
-    if (listed == NULL || !c->can_refuse_hosts)
+    if (listed == NULL || !c->can_refuse_hosts) {
         mk_buf_put_str(out, ", and the hosts");
-    else if (choices_count_hosts(c, listed) > 0)
+        return;
+    }
+    if (choices_count_hosts(c, listed) > 0)
         mk_buf_put_str(out, "; the file lists hosts too");
+    if (c->service == NULL || c->service->driver != NULL)
+        mk_buf_put_str(out, "; any host may send the reports that a driver declares");
 }
 
 void coa_choices_put_kept(struct mk_buf *out, const struct coa_chooser *c)

@@ -21,6 +21,7 @@ from tap import PATIENCE, free_port, until
 NOT_ADMITTED = {'no_ticket', 'not_listed', 'not_writer'}
 NOT_UNDERSTOOD = {'bad_arguments', 'invalid', 'refused', 'unsupported'}
 CLOSED = 'only the listed keys, and the hosts', 'only the listed keys'
+REPORTS = CLOSED[0], CLOSED[1] + '; any host may send the reports that a driver declares'
 OPEN = 'anybody', 'anybody'
 TICKETS = ('only keys with a ticket, and the hosts',) * 2
 CHAIN = '--chain', 1, '--rpc', 'http://127.0.0.1:1', '--settlement', '0x' + '11' * 20, '--proposer', '0x' + '22' * 20
@@ -113,7 +114,7 @@ def hosted(file, hosts, write, liars, *program):
             running.callback(nodes[host].kill)
         must('committee', file, '--wait', '--timeout', int(PATIENCE))
         (name, lines), = stated('n0').items()
-        assert (lines['reads'], lines['writes'], lines['liars']) == (*CLOSED, liars), lines
+        assert (lines['reads'], lines['writes'], lines['liars']) == (*(REPORTS if program else CLOSED), liars), lines
         must('handshake', 'n0', '-o', 'site')
         page = next(Path('site').glob('*.html')).read_text()
         assert all(lines[line] in page for line in ('reads', 'writes', 'liars')), lines
