@@ -82,6 +82,11 @@ class Team:
         self.does('society', 'invite', 'team', '--name', name, *options)
         return file
 
+    def long_form(self) -> tuple[str, str]:
+        """Options of invite() whose mandate is too long for an invitation of one line."""
+        (self.folder / 'long.toml').write_text('# a comment\n' * 700 + '[may]\ntake_task = "1/d"\n')
+        return '--mandate', 'long.toml'
+
     def join(self, name: str, *options: object) -> Any:
         """An agent whose calls fail while the hosts are away, and whose tasks are free once its claims end."""
         return self.ask('agent', 'join', self.invite(name, *options), '--yes', '--no-offline', '--no-keep-tasks', '--timeout', PATIENCE)

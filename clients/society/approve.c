@@ -59,8 +59,7 @@ static void approve_put(struct mk_buf *out, const struct membership_list *l,
 static bool approve_is_awaited(const struct membership_list *l, const struct membership_record *x,
                                uint64_t now_s)
 {
-    return membership_needs_vote(l, x, now_s) && membership_name_consent(l, x).awaited &&
-           membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE;
+    return membership_needs_vote(l, x, now_s) && membership_name_consent(l, x).awaited;
 }
 
 json_t *society_approval_rows(const struct membership_list *l, uint64_t now_s)

@@ -115,23 +115,6 @@ json_t *society_archive_text(struct mk_bytes b)
                                    : json_pack("{s:o}", "hex", web_json_hex(b));
 }
 
-static json_t *archive_history(const struct society_local *l, const struct mk_id *task,
-                               struct mk_arena *a)
-{
-    const struct board_note *note;
-    json_t *notes = json_array();
-
-    for (struct board_note_key key = {*task};
-         (note = society_local_get(&l->board, BOARD_HISTORY, &key, a)) != NULL; key.index++) {
-        json_t *row = web_json_of(&board_note_type, note);
-
-        json_object_set_new(row, "by", society_archive_name(l, &note->by));
-        json_object_set_new(row, "text", society_archive_text(note->text));
-        json_array_append_new(notes, row);
-    }
-    return notes;
-}
-
 /* It takes the history. */
 static json_t *archive_task_row(const struct society_local *l, const struct board_card *card,
                                 const struct board_texts *texts, json_t *history)
@@ -167,49 +150,6 @@ json_t *society_archive_record_json(const struct society_local *l, const struct 
     task = archive_task_row(l, &r->card, &texts, rows);
     json_object_set_new(task, "detail", web_json_of(&board_detail_type, &r->detail));
     return task;
-}
-
-/* From revision 3 on, the whole text and the whole result replace their excerpts. */
-static json_t *archive_task_json(const struct society_local *l, const struct board_card *card,
-                                 const struct board_texts *texts, struct mk_arena *a)
-{
-    const struct board_detail *detail = society_local_get(&l->board, BOARD_DETAILS, &card->id, a);
-    const struct mk_bytes *text = society_local_get(&l->board, BOARD_TEXTS, &card->id, a);
-    const struct board_record *entry;
-    struct board_record *timeline;
-    struct board_note_key key = {card->id};
-
-    if (detail == NULL)
-        return archive_task_row(l, card, texts, archive_history(l, &card->id, a));
-    timeline = mk_arena_take(a, (detail->records + 1) * sizeof *timeline);
-    while (key.index < detail->records &&
-           (entry = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL)
-        timeline[key.index++] = *entry;
-    return society_archive_record_json(
-        l, &(struct board_archived){*card, .detail = *detail,
-                                    .text = {true, text != NULL ? *text : texts->body},
-                                    .result = texts->result, .timeline = {timeline, key.index}});
-}
-
-int society_archive_task(const struct society_local *l, const struct mk_id *task,
-                         struct mk_fault *reterr)
-{
-    const struct board_query query = {board_query_Texts, .u.texts = {*task}};
-    struct mk_arena a = {0};
-    const struct board_texts *texts = society_local_query(
-        &l->board, mk_encode_in(&a, &board_query_type, &query), &board_texts_type, &a);
-    const struct board_card *card = society_local_get(&l->board, BOARD_FINISHED, task, &a);
-    int rv;
-
-    if (card == NULL)
-        card = society_local_get(&l->board, BOARD_BACKLOG, task, &a);
-    if (card == NULL || texts == NULL)
-        rv = mk_fault(reterr, MK_ENOTFOUND, "the board has no task %s", MK_HEX(task));
-    else
-        rv = society_archive_write_json(l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
-                                        archive_task_json(l, card, texts, &a), reterr);
-    mk_arena_done(&a);
-    return rv;
 }
 
 /* --- notes ------------------------------------------------------------------------------------ */

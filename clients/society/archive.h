@@ -49,10 +49,6 @@ json_t *society_archive_text(struct mk_bytes b);
 
 /** A record in the form of a file of `tasks`; given. Of l it uses only `names`. */
 json_t *society_archive_record_json(const struct society_local *l, const struct board_archived *r);
-int society_archive_task(const struct society_local *l, const struct mk_id *task,
-                         struct mk_fault *reterr);
-int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
-                             struct mk_fault *reterr);
 
 /** Writes n > 0 ended versions to one file. Of l it uses only `names`. */
 int society_archive_notes(const struct society_local *l, const struct mk_authored_version *const *v,
@@ -76,7 +72,7 @@ struct mk_filestore;
  * has not arrived or is damaged, which the store reports; the buffer then stays empty. */
 [[nodiscard]] bool society_archive_read_segment(struct mk_filestore *store, struct mk_buf *out,
                                                 const struct mk_file_id *id);
-/** From the workspace's revision 4 on, it writes the certified segments instead, a few at a time.
+/** Once the workspace retains mail, this writes the certified segments instead, a few at a time.
  */
 int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,
                                   struct society_stream_cursor *io, struct mk_fault *reterr);

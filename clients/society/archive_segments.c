@@ -8,7 +8,7 @@
 #include "board/words.h"
 #include "internal.h"
 #include "kit/forking.h"
-#include "legacy/legacy.h"
+#include "adoption.h"
 
 #include <internal/fork.h>
 #include <mosaik/loop.h>
@@ -243,7 +243,7 @@ int society_segments_print_missing(struct coa_tool *t, const char *dir)
         reader_print_missing(&r);
     else if (status == 0)
         status = coa_tool_error(
-            t, MK_ENOTSUP, "the board has no archive of its own yet; upgrade and run all hosts");
+            t, MK_ENOTSUP, "the board has no archive of its own yet; start a quorum of the hosts");
     reader_close(&r);
     return status;
 }

@@ -130,10 +130,6 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
            all.n < MEMBERSHIP_RECORDS_MAX * sizeof *page.v) {
         rv = membership_query_wait(&call, m, &key, &q, timeout_ms);
         *reterr = call.fault;
-        if (call.records.n == 0 && q.u.list.from == MEMBERSHIP_WITH_DETAILS) {
-            q.u.list.from = 0;
-            continue;
-        }
         mk_datum_copy(&page, &membership_entries_type,
                       &(struct membership_entries){call.records.v, call.records.n}, &t->arena);
         mk_buf_put(&all, page.v, page.n * sizeof *page.v);
@@ -259,8 +255,6 @@ int society_change(struct coa_tool *t, const struct membership *m, const struct 
 
     if (rv != 0)
         return rv;
-    if (action->tag > membership_action_Configure && context.revision < MEMBERSHIP_DETAILS_SINCE)
-        return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
     rv = change_sign(t, &c, m, l, &fault);
     if (rv == 0)
         rv = society_records_change(m, &c, &fault);

@@ -21,7 +21,6 @@ struct confirmation {
 /** What a host reports of the society's revocation list. */
 struct host_list {
     bool answered, stored;
-    bool bars_keys; /* release 0.3.0 only revokes single tickets */
     uint64_t version;
 };
 
@@ -43,7 +42,7 @@ static struct host_list confirm_ask(struct confirmation *c, struct mk_str contac
         const json_t *x = json_array_get(issuers, i);
 
         if (web_is(x, "root", MK_HEX(&c->m->charter->ids.tickets_root)))
-            list = (struct host_list){true, !web_is(x, "storage", "unsaved"), web_has(x, "storage"),
+            list = (struct host_list){true, !web_is(x, "storage", "unsaved"),
                                       web_get_number(x, "list_ms")};
     }
     json_decref(status);
@@ -62,8 +61,7 @@ static int confirm_founder(struct confirmation *c, uint64_t *ret_version)
 
         *ret_version = list.version;
         if (list.answered &&
-            (!list.bars_keys ||
-             mk_issuer_has_barred(c->net, &m->charter->ids.tickets_root, &c->removed->peer.v)))
+            mk_issuer_has_barred(c->net, &m->charter->ids.tickets_root, &c->removed->peer.v))
             return 0;
         mk_loop_turn(c->t->loop, CONFIRM_PAUSE_MS);
     } while (confirm_left_ms(c) > 0);

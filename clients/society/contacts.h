@@ -30,7 +30,7 @@ void society_peers_put(struct mk_buf *out, const struct society_peers *p);
 struct mk_str society_edit(struct mk_str text, const char *drop, struct mk_buf *lines,
                            struct mk_arena *a);
 /** A copy of the charter's files with these peers. The founder gets the first of its contacts among
- * them, because older gateways look for it only in `committee`. */
+ * them, in `committee`, which is where members find the founder. */
 struct membership_file *society_files_with(const struct membership_charter *c,
                                            const struct society_peers *p, struct mk_arena *a);
 void society_files_set_founder(struct membership_file *files, size_t n, struct mk_str contact,

@@ -1,8 +1,7 @@
 /* duty.h - how a host sends the commands that maintain a society.
  *
  * Every voting host derives them from its own state and sends them in its own name. The state
- * machines count the senders (kit/endorse.h). Until all hosts are upgraded, the founder sends
- * them with the operator's key instead. */
+ * machines count the senders (kit/endorse.h). */
 #ifndef SOCIETY_DUTY_H
 #define SOCIETY_DUTY_H
 
@@ -29,13 +28,10 @@ struct society_duty {
 
 /** May this host send the operator's commands? */
 bool society_has_duties(const struct society_node *s);
-/** These block, and must not borrow from the committees' state. Success may mean that the command
- * waits for other hosts. The first sends any command in the host's name, and the second one of the
- * operator's. */
+/** It blocks, and must not borrow from the committees' state. Success may mean that the command
+ * waits for other hosts. */
 int society_send(struct society_node *s, enum society_role role, const struct mk_type *type,
                  const void *command, struct mk_fault *reterr);
-int society_send_duty(struct society_node *s, enum society_role role, const struct mk_type *type,
-                      const void *command, struct mk_fault *reterr);
 /** society_send() for a command that is encoded already. */
 int society_send_bytes(struct society_node *s, enum society_role role, struct mk_bytes command,
                        struct mk_fault *reterr);

@@ -141,7 +141,7 @@ static int posts_serve_notes(struct society_node *s, const struct society_local 
         return 0;
     machine = mk_machine_innermost(memory.machine);
     versions = mk_collections_versions(machine);
-    if (versions == NULL || machine->revision < MK_AUTHORED_ARCHIVED_SINCE)
+    if (versions == NULL)
         return 0;
     if (!mk_authored_has_admins(versions,
                                 memory.trust.rule != MK_TRUST_ALL ? &s->o.key->peer : NULL, admins))
@@ -162,8 +162,7 @@ int society_erased_posts_work(struct society_node *s, struct board_admins admins
     struct mk_fault why;
     int folder, notes;
 
-    if (society_keep_look(s, &l, NULL) != 0 || l.workspace.replaying ||
-        mk_machine_innermost(l.workspace.machine)->revision < WORKSPACE_FILES_SINCE)
+    if (society_keep_look(s, &l, NULL) != 0 || l.workspace.replaying)
         return 0;
     folder = posts_clean_folder(s, &l, &why);
     if (folder != 0)

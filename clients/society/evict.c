@@ -66,7 +66,7 @@ static int evict_in_batches(struct society_node *s, const struct board_command *
 
     for (uint32_t n = BOARD_BATCH_MAX; rv == 0 && n == BOARD_BATCH_MAX;
          n = s->duties[SOCIETY_ROLE_BOARD].count)
-        rv = society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
+        rv = society_send(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
     return rv;
 }
 
@@ -78,7 +78,7 @@ static int evict_key(struct society_node *s, const struct mk_peer *peer, struct 
     const struct workspace_command holds = {workspace_command_EndHolds, .u.end_holds = {*peer}};
     const struct board_command tasks = {board_command_Transfer, .u.transfer = {*peer, heir.v}};
     const struct board_command claims = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
-    int rv = society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &holds, reterr);
+    int rv = society_send(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &holds, reterr);
 
     if (rv == 0 && heir.some) /* before the eviction unassigns them */
         rv = evict_in_batches(s, &tasks, reterr);

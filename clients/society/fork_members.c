@@ -35,8 +35,8 @@ static int members_read_files(const struct membership *old, struct membership_li
 
     if (society_records_read(old, ret, &skipped, NULL) != 0)
         return mk_fault(reterr, MK_ENOTFOUND,
-                        "this host has no member list; until every host has been upgraded, only "
-                        "the founder's has one");
+                        "this host has no member list; until the founder's host has shared it, "
+                        "only that one has it");
     return skipped.text[0] == '\0'
                ? 0
                : mk_fault_from(reterr, MK_ECORRUPT, &skipped, "%s", skipped.text);

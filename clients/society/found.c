@@ -33,7 +33,9 @@ const char society_mandate[] =
     "# What this agent may do besides reading. Changes take effect at once.\n" DOOR_MANDATE_ANSWERS
     "folders = [\"" DOOR_OUTBOX "\"] # where `attach` may read: full paths, or from this folder\n\n"
     "[may] # so many a minute (m), hour (h) or day (d); \"confirm 5/h\" asks you each time\n"
-    "post_task   = \"120/h\"\n" SOCIETY_UPDATE_RATE "take_task   = \"120/h\"\n"
+    "post_task   = \"120/h\"\n"
+    "update_task = \"600/h\"\n"
+    "take_task   = \"120/h\"\n"
     "finish_task = \"120/h\"\n"
     "review_task = \"120/h\"\n"
     "say         = \"120/h\"\n"

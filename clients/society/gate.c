@@ -67,7 +67,7 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
     if (scope != MK_SCOPE_READ && scope != MK_SCOPE_HOST &&
         membership_list_role(&v->list, member) == membership_role_Reader) {
         mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_READ_ONLY,
-                     MEMBERSHIP_IS_READER ", and cannot write");
+                     "this member is a reader, and cannot write");
         return MK_ADMISSION_DENIED;
     }
     if (member->until_s != 0)

@@ -139,8 +139,7 @@ int society_host_files_check_removal(struct coa_tool *t, const struct membership
     return coa_tool_error(
         t, MK_EREFUSED,
         "%.*s may have the only copy of some attachments or archived history. Try "
-        "again once all hosts are upgraded and `coalition society members` shows one that lacks "
-        "none; to "
-        "remove it in spite of that, stop it first",
+        "again once `coalition society members` shows a host that lacks none; to remove it in "
+        "spite of that, stop it first",
         SOCIETY_STR(x->name));
 }

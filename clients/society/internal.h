@@ -10,7 +10,6 @@
 #include "hosts.h"
 #include "invitation.h"
 #include "keep.h"
-#include "legacy/legacy.h"
 #include "renewals.h"
 #include "society.h"
 #include "view.h"
@@ -64,8 +63,6 @@ int society_stop(struct coa_tool *t);
 
 /** What invitations propose by default. */
 extern const char society_mandate[];
-/** The line of that mandate which release 0.3.0 cannot parse. */
-#define SOCIETY_UPDATE_RATE "update_task = \"600/h\"\n"
 
 struct society_place {
     const char *at, *listen; /* see place.h */
@@ -120,7 +117,13 @@ int society_not_found(struct coa_tool *t, const struct membership_list *l, struc
 /** Agrees that a host gets, or loses, its seat. */
 int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
 
-/* --- the running node (node.c, registrar.c, evict.c, seats.c) --------------------------------- */
+/* --- the running node (node.c, registrar.c, evict.c, seats.c, names.c) ------------------------ */
+
+/** The versions at which the map `names` last matched the member list. */
+struct society_names {
+    uint64_t map, list;
+    uint64_t due_ns; /* when a follower corrects it; 0: it matches */
+};
 
 /** A key whose membership is over. */
 struct society_gone {
@@ -139,9 +142,7 @@ struct society_node {
     struct mk_fault troubles[10];
     struct society_keeper keeper;
     struct mk_status_reporter reporter;
-    struct membership_proposals proposals;
-    struct mk_arena seats_arena; /* of those, or of the renewer's consents */
-    struct mk_id told;           /* the hash of the last proposals that the owner was told of */
+    struct mk_id told; /* the hash of the last motions that the owner was told of */
 
     struct society_view view;
     struct society_announcer announcer;
@@ -176,6 +177,8 @@ int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
 int society_rosters_work(struct society_node *s, struct mk_fault *reterr);
 /** Tells the committees who copies their logs, and whether the operator's key still counts. */
 void society_rosters_configure(struct society_node *s);
+/** Corrects the map `names`. It blocks. */
+int society_names_work(struct society_node *s, struct mk_fault *reterr);
 /** Updates the public files. */
 int society_seats_work(struct society_node *s, struct mk_fault *reterr);
 

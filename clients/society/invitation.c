@@ -17,7 +17,7 @@ struct mk_id society_invitation_digest(const struct society_form *x)
     struct mk_id digest;
 
     mk_encode(&bytes, &society_form_type, x);
-    digest = mk_hash(MK_BYTES(bytes.p + 1, bytes.n - 1)); /* without the tag, as in release 0.3.0 */
+    digest = mk_hash(MK_BYTES(bytes.p + 1, bytes.n - 1)); /* stored digests omit the tag */
     mk_buf_wipe(&bytes);
     return digest;
 }

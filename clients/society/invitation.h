@@ -7,7 +7,7 @@
 #define SOCIETY_LINE_CONTACTS_MAX 32u
 #define SOCIETY_NEVER_S (UINT64_C(1) << 37) /* an `expires_s` that leaves the end to `until_s` */
 
-/** The long form, which release 0.3.0 reads and writes. */
+/** The long form. It has a mandate that is too long for the member list, or was stored by 0.3.0. */
 #define SOCIETY_INVITATION_TABLE(F, S)                               \
     F(S, mk_name, name)                                              \
     F(S, mk_bool, host)     /* it offers a seat */                   \

@@ -15,7 +15,6 @@
 #define EXPIRES_MS (7 * COA_DAY_MS)
 #define IDLE_MS (COA_DAY_MS / 24)
 #define IDLE_MIN_MS (5 * COA_SECOND_MS)
-#define PROBE_MS 3000u
 
 /* --days, where 0 is no end. Nobody outlasts its sponsor, which may be NULL. */
 static int invite_until(struct coa_tool *t, uint64_t *ret_s, uint16_t days,
@@ -51,9 +50,8 @@ static int invite_reuse(struct coa_tool *t, struct membership_invite *io)
         return coa_tool_has(t, "--idle") || coa_tool_has(t, "--uses")
                    ? coa_tool_misuse(t, "--idle and --uses need --reusable")
                    : 0;
-    if (io->rekey || coa_tool_has(t, "--long") || coa_tool_has(t, "--extend"))
-        return coa_tool_misuse(t,
-                               "--reusable cannot be combined with --new-key, --long or --extend");
+    if (io->rekey || coa_tool_has(t, "--extend"))
+        return coa_tool_misuse(t, "--reusable cannot be combined with --new-key or --extend");
     if (idle_ms < IDLE_MIN_MS || idle_ms > COA_DAY_MS)
         return coa_tool_misuse(t, "--idle: expected 5s to 1d");
     io->lease_s = (uint32_t)(idle_ms / 1000);
@@ -156,44 +154,14 @@ static int invite_check_name(struct coa_tool *t, const struct membership_list *r
     return 0;
 }
 
-/* Does a host that was started before an upgrade still run? It cannot complete a line. */
-static bool invite_host_is_released(struct coa_tool *t, const struct membership *m)
-{
-    struct membership_call call = {0};
-    const bool released =
-        !door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR(SOCIETY_COPY))) &&
-        society_is_host(t, m->folder) && society_is_running(t, m->folder) &&
-        membership_query_wait(&call, m, NULL, &(struct membership_query){membership_query_Show},
-                              PROBE_MS) == MK_ENOTSUP;
-
-    membership_call_done(&call);
-    return released;
-}
-
-/* Without that line, edits share the rate of posts. */
-static struct mk_str invite_mandate_for_0_3(struct mk_str mandate, struct mk_arena *a)
-{
-    const char *text = mk_arena_str(a, mandate).p, *line = strstr(text, "\n" SOCIETY_UPDATE_RATE);
-
-    return line == NULL ? mandate
-                        : mk_str_of(mk_arena_printf(a, "%.*s%s", (int)(line - text), text,
-                                                    line + strlen(SOCIETY_UPDATE_RATE)));
-}
-
 /* Chooses the form, and binds the command to it. */
 static int invite_form(struct coa_tool *t, struct society_form *ret, struct membership_invite *io,
                        const struct society_invitation *x, const struct membership *m)
 {
-    const bool released = invite_host_is_released(t, m);
     struct mk_fault fault;
 
-    if (released && (io->lease_s != 0 || io->rekey))
-        return coa_tool_error(t, MK_ENOTSUP, "the running host is release 0.3.0; restart it first");
     *ret = (struct society_form){society_form_Long, .u.whole = *x};
-    if (coa_tool_has(t, "--long"))
-        ret->u.whole.mandate = invite_mandate_for_0_3(x->mandate, &t->arena);
-    if (!io->own && !released && !coa_tool_has(t, "--long") &&
-        x->mandate.n <= MEMBERSHIP_MANDATE_MAX) {
+    if (!io->own && x->mandate.n <= MEMBERSHIP_MANDATE_MAX) {
         *ret = (struct society_form){society_form_Line, .u.line = society_line_of(x, m, &t->arena)};
         io->mandate = x->mandate;
     } else if (io->lease_s != 0) {

@@ -356,10 +356,9 @@ static int join_ask(struct joining *j, bool trial)
         .u.join = {j->invitation.secret, society_invitation_digest(&j->form),
                    mk_str_of(j->invitation.host ? j->place.at : ""), trial}};
     const int rv = join_accept(j, &r.u.join);
-    const bool released = j->form.tag == society_form_Long &&
-                          (rv == MK_ENOTSUP || (rv == 0 && j->call.answer.status.standing ==
-                                                               membership_standing_Unknown));
-    const int status = released ? join_send(j, &r) : join_explain(j, rv);
+    const bool has_no_verifier = j->form.tag == society_form_Long && rv == 0 &&
+                                 j->call.answer.status.standing == membership_standing_Unknown;
+    const int status = has_no_verifier ? join_send(j, &r) : join_explain(j, rv);
 
     mk_wipe(&r, sizeof r);
     return status != 0 ? status : join_refused(j);

@@ -5,25 +5,12 @@
 #include "internal.h"
 #include "roles.h"
 
-#include <mosaik/cap.h>
-
-#include <string.h>
-
-#define UPGRADE_NS (1500 * MK_MS) /* in which upgraded hosts normally begin the new rules */
-#define OTHERS_NS (2 * MK_S)
-#define COPY_NS (3600 * MK_S)
-#define COPY_BATCH 256u
-
 static const struct {
     const char *name, *text;
 } warnings[] = {
-    [SOCIETY_WARN_TASKS] =
-        {"tasks", "The board's room for ended tasks is half full. From two thirds on, the "
-                  "oldest move to the hosts' archives. Agents cannot read those until all hosts "
-                  "are upgraded."},
     [SOCIETY_WARN_SEGMENTS] = {"segments",
                                "Old ended tasks have begun to move to the board's archive, which "
-                               "every host keeps. Upgrade a gateway that no longer shows them."},
+                               "every host keeps."},
     [SOCIETY_WARN_MAIL] = {"mail",
                            "The room for mail is a quarter full. Once it is full, the oldest "
                            "messages are only in the archive, even if they are unread."}};
@@ -67,24 +54,24 @@ int society_keep_look(const struct society_node *s, struct society_local *ret,
 static int keep_send_board(struct society_node *s, const struct board_command *c,
                            struct mk_fault *reterr)
 {
-    return society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
+    return society_send(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
 }
 
 static int keep_send_workspace(struct society_node *s, const struct workspace_command *c,
                                struct mk_fault *reterr)
 {
-    return society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, c, reterr);
+    return society_send(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, c, reterr);
 }
 
 /* --- lifting the time limits ------------------------------------------------------------------ */
 
-static struct board_surplus keep_ask_board(const struct society_local *l, struct mk_arena *a)
+static bool keep_board_retains(const struct society_local *l, struct mk_arena *a)
 {
     const struct board_query query = {board_query_Surplus};
     const struct board_surplus *surplus = society_local_query(
         &l->board, mk_encode_in(a, &board_query_type, &query), &board_surplus_type, a);
 
-    return surplus != NULL ? *surplus : (struct board_surplus){0};
+    return surplus != NULL && surplus->retains;
 }
 
 bool society_workspace_retains(const struct society_local *l, struct mk_arena *a)
@@ -101,10 +88,7 @@ bool society_workspace_retains(const struct society_local *l, struct mk_arena *a
 static int keep_retain(struct society_node *s, const struct society_local *l,
                        struct mk_fault *reterr)
 {
-    const bool list_waits =
-        !s->view.from_log && l->workspace.trust.rule != MK_TRUST_ALL &&
-        mk_machine_innermost(l->board.machine)->revision >= 3 &&
-        mk_machine_innermost(l->workspace.machine)->revision >= WORKSPACE_MEMBERS_SINCE;
+    const bool list_waits = !s->view.from_log && l->workspace.trust.rule != MK_TRUST_ALL;
     int rv;
 
     if (!list_waits && !society_has_duties(s))
@@ -143,7 +127,7 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
     bool same;
     int rv;
 
-    if (society_keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 3)
+    if (society_keep_look(s, &l, NULL) != 0 || l.board.replaying)
         return 0;
     admins = keep_admins(s, &a);
     same = admins.n == mk_map_count(l.board.surfaces, BOARD_ADMINS);
@@ -188,8 +172,7 @@ static int keep_update_roles(struct society_node *s, struct mk_fault *reterr)
     struct mk_fault why;
     int rv = 0;
 
-    if (society_keep_look(s, &l, NULL) != 0 ||
-        mk_machine_innermost(l.board.machine)->revision < 4 || s->view.list.n == 0)
+    if (society_keep_look(s, &l, NULL) != 0 || l.board.replaying || s->view.list.n == 0)
         return 0;
     c.u.set_roles = society_board_roles(&s->view.list, society_now_s(s->o.loop), &a);
     if (x->editors.n + x->readers.n != mk_map_count(l.board.surfaces, BOARD_ROLES) ||
@@ -200,72 +183,6 @@ static int keep_update_roles(struct society_node *s, struct mk_fault *reterr)
     return rv == 0 ? 0
                    : mk_fault_from(reterr, rv, &why, "the board's roles are not updated yet: %s",
                                    why.text);
-}
-
-/* --- while the old rules apply ---------------------------------------------------------------- */
-
-static bool keep_is_revised(const struct society_local *l)
-{
-    return mk_machine_innermost(l->board.machine)->revision >= 2 &&
-           mk_machine_innermost(l->workspace.machine)->revision >= 1;
-}
-
-static int keep_copy_entry(const struct society_local *l, bool of_board, struct mk_bytes key,
-                           struct mk_bytes value, struct mk_fault *reterr)
-{
-    struct workspace_artifact artifact;
-    struct workspace_copy copy;
-    struct board_task task;
-    struct mk_id id;
-
-    if (of_board && mk_decode(&id, &mk_id_type, key, NULL, NULL) == 0 &&
-        mk_decode(&task, &board_task_type, value, NULL, NULL) == 0 &&
-        (task.state.tag == board_state_Done || task.state.tag == board_state_Parked))
-        return society_archive_task(l, &id, reterr);
-    if (!of_board && mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
-        mk_decode(&artifact, &workspace_artifact_type, value, NULL, NULL) == 0 && artifact.whole)
-        return society_archive_artifact(l, &copy, reterr);
-    return 0;
-}
-
-/* A batch at a time, so that the node goes on serving. */
-static int keep_copy(struct society_keeper *k, const struct society_local *l,
-                     struct mk_fault *reterr)
-{
-    struct mk_bytes key, value;
-    int rv = 0;
-
-    for (unsigned n = 0; rv == 0 && n < COPY_BATCH && k->copy_due_ns <= mk_now(l->loop); n++) {
-        const bool of_board = !k->copies_artifacts;
-
-        k->outdated = true;
-        if (mk_map_next(of_board ? l->board.surfaces : l->workspace.surfaces,
-                        of_board ? BOARD_TASKS : WORKSPACE_ARTIFACTS, &k->copy_cursor, &key,
-                        &value)) {
-            rv = keep_copy_entry(l, of_board, key, value, reterr);
-            continue;
-        }
-        k->copy_cursor = MK_ZERO_ID;
-        k->copies_artifacts = of_board;
-        if (!of_board)
-            k->copy_due_ns = mk_now(l->loop) + COPY_NS;
-    }
-    return rv;
-}
-
-static int keep_until_revised(struct society_keeper *k, const struct society_local *l,
-                              struct mk_fault *reterr)
-{
-    int rv;
-
-    if (k->copy_due_ns == 0)
-        k->copy_due_ns = mk_now(l->loop) + UPGRADE_NS;
-    rv = keep_copy(k, l, reterr);
-    if (rv != 0 || !k->outdated)
-        return rv;
-    return mk_fault(reterr, MK_ENOTSUP,
-                    "tasks still expire and unreviewed results are accepted, since a host is older "
-                    "or away; upgrade and start it, or use `coalition host remove`");
 }
 
 /* --- warning ---------------------------------------------------------------------------------- */
@@ -309,74 +226,15 @@ int society_keep_warn(struct society_node *s, enum society_warning warning, stru
     return mk_files_write(s->o.loop, path, 0, MK_BYTES("", 0), reterr);
 }
 
-/* --- making room ------------------------------------------------------------------------------ */
+/* --- all steps -------------------------------------------------------------------------------- */
 
-static bool keep_board_is_half_full(const struct society_local *l)
-{
-    static const char *const archived[] = {"done_tasks", "cancelled_tasks", "result_bytes",
-                                           "body_bytes", "history_bytes"};
-    struct mk_caps caps = {.n = 0};
-
-    mk_machine_caps(l->board.machine, l->board.surfaces, &caps);
-    for (const struct mk_cap *cap = caps.v; cap < caps.v + caps.n; cap++)
-        for (size_t i = 0; i < MK_COUNT(archived); i++)
-            if (strcmp(cap->name, archived[i]) == 0 && cap->used > cap->allowed / 2)
-                return true;
-    return false;
-}
-
-/* Notes that a batch is archived. Other hosts get time to archive it too, since a quorum does not
- * wait for them. Returns whether this host should now ask for its removal. */
-static bool keep_may_forget(struct society_node *s, struct society_batch *io,
-                            const struct mk_id *batch, struct mk_arena *a)
-{
-    const uint64_t now_ns = mk_now(s->o.loop);
-
-    if (!mk_id_eq(batch, &io->digest))
-        *io = (struct society_batch){
-            *batch, now_ns + (membership_list_hosts(&s->view.list, a).n > 1 ? OTHERS_NS : 0)};
-    return now_ns >= io->due_ns && society_has_duties(s);
-}
-
-static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk_fault *reterr)
-{
-    struct society_batch *last = &s->keeper.tasks;
-    struct board_command c = {board_command_Forget};
-    struct society_local l;
-    struct mk_id batch;
-    int rv = society_keep_look(s, &l, reterr);
-
-    if (rv != 0)
-        return rv;
-    c.u.forget.tasks = keep_ask_board(&l, a).tasks;
-    batch = mk_hash(mk_encode_in(a, &board_command_type, &c));
-    for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < c.u.forget.tasks.n; i++)
-        rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
-    return rv == 0 && keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr) : rv;
-}
-
-static int keep_make_room(struct society_node *s, const struct society_local *l, bool surplus_tasks,
-                          struct mk_arena *a, struct mk_fault *reterr)
-{
-    int rv;
-
-    if (board_archive_of(l->board.machine) != NULL)
-        return society_keep_tasks(s, reterr);
-    rv = keep_board_is_half_full(l) ? society_keep_warn(s, SOCIETY_WARN_TASKS, a, reterr) : 0;
-    if (rv == 0 && surplus_tasks)
-        rv = keep_move_tasks(s, a, reterr);
-    return rv;
-}
-
-static int keep_once_revised(struct society_node *s, const struct society_local *l,
-                             struct mk_fault *reterr)
+static int keep_history(struct society_node *s, const struct society_local *l,
+                        struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
-    const struct board_surplus board = keep_ask_board(l, &a);
-    const bool retains = board.retains && society_workspace_retains(l, &a);
+    const bool retains = keep_board_retains(l, &a) && society_workspace_retains(l, &a);
     struct mk_fault why;
-    const int rv =
-        retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why) : keep_retain(s, l, &why);
+    const int rv = retains ? society_keep_tasks(s, &why) : keep_retain(s, l, &why);
 
     mk_arena_done(&a);
     if (rv == 0)
@@ -397,10 +255,8 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
     if (society_keep_look(s, &l, NULL) != 0)
         return 0;
     streams = society_archive_traces(&l, &k->traces, reterr);
-    if (!keep_is_revised(&l))
-        rv = keep_until_revised(k, &l, reterr);
-    else
-        rv = keep_once_revised(s, &l, reterr);
+    if (!l.board.replaying && !l.workspace.replaying)
+        rv = keep_history(s, &l, reterr);
     if (rv == 0)
         rv = streams;
     workspace = society_keep_workspace(s, rv == 0 ? reterr : NULL);

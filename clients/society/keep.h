@@ -1,46 +1,30 @@
 /* keep.h - what a host does so that the society loses no work (docs/reference/timers.md).
  *
- * The hosts lift the time limits of the board and the workspace. When a cap fills they warn the
- * members. Each writes the oldest history to its own archive, and only then endorses its removal.
- * From the board's revision 5 on, tasks move to its own archive instead (keep_tasks.h).
- * They also archive the streams, and copy what the old rules may delete while an upgrade is
- * incomplete. Each step follows from the committees' state and the archive, so any of them may be
- * repeated. */
+ * The hosts lift the time limits of the board and the workspace, move old tasks to the board's
+ * archive (keep_tasks.h), and archive the streams. Each step follows from the committees' state and
+ * the archive, so any of them may be repeated. */
 #ifndef SOCIETY_KEEP_H
 #define SOCIETY_KEEP_H
 
 #include "keep_erasures.h"
 #include "keep_shared.h"
 #include "keep_tasks.h"
-#include "legacy/legacy.h"
+#include "adoption.h"
 #include "old_notes.h"
 #include "erased_posts.h"
 
 struct society_node;
 
-/** What was last archived, and when its removal is due. */
-struct society_batch {
-    struct mk_id digest;
-    uint64_t due_ns;
-};
-
 struct society_keeper {
     struct mk_id board, workspace, names, memory; /* deployments */
     struct society_stream_cursor mail, traces;
     unsigned warned; /* a bit for each warning that was sent */
-    struct society_batch tasks;
     struct society_erased_posts posts;
     struct society_old_files old_files;
     struct society_old_notes notes;
     struct society_task_keeper segments;
     struct society_erasure_keeper erasures;
     struct society_shared_keeper shared;
-
-    /* While the old rules apply. */
-    uint64_t copy_due_ns;
-    bool outdated;
-    bool copies_artifacts; /* else tasks */
-    struct mk_id copy_cursor;
 };
 
 /** Call it before the loop first runs. */
@@ -54,7 +38,7 @@ void society_keep_open(struct society_node *s);
 [[nodiscard]] int society_keep_look(const struct society_node *s, struct society_local *ret,
                                     struct mk_fault *reterr);
 
-enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_MAIL };
+enum society_warning { SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_MAIL };
 /** Mails the members a warning, once. A file remembers that across restarts. */
 [[nodiscard]] int society_keep_warn(struct society_node *s, enum society_warning warning,
                                     struct mk_arena *a, struct mk_fault *reterr);

@@ -3,7 +3,7 @@
 
 #include "board/archiving.h"
 #include "internal.h"
-#include "legacy/legacy.h"
+#include "adoption.h"
 
 #define TASKS_RETRY_NS MK_S
 /* A report is counted again, since the roster may have changed so that it makes a quorum. */
@@ -180,7 +180,8 @@ int society_keep_tasks(struct society_node *s, struct mk_fault *reterr)
     struct society_local l;
     int rv = society_keep_look(s, &l, reterr);
 
-    if (rv != 0 || l.board.replaying)
+    /* A board that was retired before it had an archive never gets one. */
+    if (rv != 0 || l.board.replaying || board_archive_of(l.board.machine) == NULL)
         return rv;
     if (!board_archive_of(l.board.machine)->progress.begun)
         return society_has_duties(s)

@@ -11,7 +11,7 @@
 
 struct society_node;
 
-/** The host's pass through the files archive/tasks/ID.json (legacy/old_tasks.c). */
+/** The host's pass through the files archive/tasks/ID.json (past/old_tasks.c). */
 struct society_adoption {
     struct mk_arena arena;
     const char **paths; /* NULL: the pass is not under way */
@@ -36,7 +36,7 @@ struct society_task_keeper {
 
 void society_keep_tasks_open(struct society_node *s);
 void society_keep_tasks_close(struct society_node *s);
-/** The steps that block, for a board of revision 5 or later that retains its tasks. */
+/** The steps that block, for a board that retains its tasks. */
 [[nodiscard]] int society_keep_tasks(struct society_node *s, struct mk_fault *reterr);
 
 #endif

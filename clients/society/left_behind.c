@@ -123,7 +123,7 @@ static void left_print(const struct left_behind *b)
     left_note_names(b, "agents and invitees of", "", b->staying);
     left_note_names(b, "admins invited by", ", each of whom needs a vote of its own", b->admins);
     if (!b->answered && b->x->peer.some)
-        coa_tool_note(b->t, "open tasks are not listed, since no upgraded host answered");
+        coa_tool_note(b->t, "open tasks are not listed, since no host answered");
     if (own->n_tasks > 0)
         coa_tool_note(b->t, "open tasks of %.*s%s agents and invitees: %" PRIu32 "%s",
                       SOCIETY_STR(b->x->name), b->admin_only ? "'s" : " and its", own->n_tasks,
@@ -152,6 +152,12 @@ static void left_put_facts(const struct left_behind *b, json_t *facts)
 
 /* --- choosing --------------------------------------------------------------------------------- */
 
+/* A stopped host queues a removal by its stored copy of the list, which may have earlier rules. */
+static bool left_has_options(const struct left_behind *b)
+{
+    return membership_list_revision(b->l) >= MEMBERSHIP_DETAILS_SINCE;
+}
+
 static bool left_choose(const struct left_behind *b, const char *option, bool matters,
                         const char *question)
 {
@@ -159,7 +165,7 @@ static bool left_choose(const struct left_behind *b, const char *option, bool ma
 
     if (coa_tool_has(t, option))
         return true;
-    if (!matters || t->json || membership_list_revision(b->l) < MEMBERSHIP_DETAILS_SINCE)
+    if (!matters || t->json || !left_has_options(b))
         return false;
     if (!coa_tool_has(t, "--yes") && mk_os_is_interactive())
         return coa_prompt_ask(stdin,
@@ -174,8 +180,7 @@ static bool left_choose(const struct left_behind *b, const char *option, bool ma
 static bool left_holds_tasks(const struct left_behind *b)
 {
     return !coa_tool_has(b->t, "--no-hold-tasks") && (b->x->peer.some || b->x->lease_s != 0) &&
-           (b->voted || !b->is_author) &&
-           membership_list_revision(b->l) >= MEMBERSHIP_DETAILS_SINCE;
+           (b->voted || !b->is_author) && left_has_options(b);
 }
 
 static struct membership_removal left_choose_all(const struct left_behind *b)
@@ -213,8 +218,6 @@ int society_plan_removal(struct coa_tool *t, struct membership_action *io, json_
     const struct membership_record *author = left_find_author(t, m, l);
     struct membership_removal flags;
 
-    if (society_has_removal_options(t) && membership_list_revision(l) < MEMBERSHIP_DETAILS_SINCE)
-        return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
     b.is_author = author != NULL && mk_id_eq(&author->identity, &x->identity);
     left_find_agents(&b);
     if (x->peer.some || x->lease_s != 0)

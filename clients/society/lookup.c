@@ -85,9 +85,8 @@ static void lookup_answered_cb(struct mk_application *x, int status,
     struct membership_reply reply;
     struct mk_arena a = {0};
 
+    (void)fault;
     l->pending--;
-    if (status != 0 && membership_host_cannot_read(fault))
-        l->error = MK_ENOTSUP;
     if (status == 0 && mk_decode(&reply, &membership_reply_type, granted->note, &a, NULL) == 0)
         l->error = reply.records.n > 0 ? lookup_take_files(l, &reply.answer.files) : MK_ENOTFOUND;
     mk_arena_done(&a);
@@ -168,9 +167,6 @@ int society_line_look_up(struct membership_call *call, struct membership *io,
     io->charter = l.charter;
     mk_network_close(net);
     mk_loop_turn(io->loop, 0); /* tells the hosts that the links are closed */
-    if (rv == MK_ENOTSUP)
-        mk_fault(&call->fault, rv,
-                 "the society's host runs release 0.3.0; ask for an invitation made with --long");
     if (rv == MK_EIDENTITY)
         mk_fault(&call->fault, rv,
                  "the files or the mandate that the hosts sent do not match the invitation; tell "

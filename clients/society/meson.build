@@ -44,5 +44,6 @@ organisms_src += files('roles.c')
 organisms_tests += {'member_roles': files('test/test_roles.c')}
 organisms_live += {'society_roles': files('test/live_roles.py')}
 organisms_src += files('erased_posts.c')
-organisms_src += files('legacy/consent.c', 'legacy/names.c', 'legacy/old_files.c', 'legacy/old_task_file.c',
-  'legacy/old_tasks.c', 'legacy/missing_files.c', 'legacy/missing_tasks.c')
+organisms_src += files('names.c')
+organisms_src += files('past/old_files.c', 'past/old_task_file.c', 'past/old_tasks.c', 'past/missing_files.c',
+  'past/missing_tasks.c')

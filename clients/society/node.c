@@ -56,8 +56,6 @@ static void node_asked_cb(struct membership_renewer *r)
     node_trouble(s, OF_RENEWAL, fault.text[0] != '\0' ? fault.text : NULL);
     if (r->call.granted.tickets.n > 0)
         mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, NULL);
-    if (s->o.signer == NULL && !s->view.replicated && r->call.status == 0)
-        society_seats_sign(s, &r->call.answer.proposals);
 }
 
 static void node_timer_cb(struct mk_timer *t)
@@ -220,7 +218,6 @@ void society_node_close(struct society_node *s)
     society_view_close(s);
     if (s->applications != NULL)
         mk_issuer_signer_close(s->applications);
-    mk_arena_done(&s->seats_arena);
     mk_free(s->gone);
     mk_buf_done(&s->news);
     mk_free(s);

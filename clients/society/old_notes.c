@@ -185,8 +185,7 @@ int society_old_notes_work(struct society_node *s, struct mk_fault *reterr)
         !mk_hosted_state(s->o.node, &l.names, &s->keeper.names) || memory.replaying)
         return 0;
     machine = mk_machine_innermost(memory.machine);
-    if (machine->revision < MK_AUTHORED_ARCHIVED_SINCE ||
-        mk_collections_versions(machine) == NULL || !old_notes_is_due(s, &memory))
+    if (mk_collections_versions(machine) == NULL || !old_notes_is_due(s, &memory))
         return 0;
     society_old_notes_choose(&batch, mk_collections_versions(machine), &s->view.list,
                              society_now_s(s->o.loop));

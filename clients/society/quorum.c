@@ -9,7 +9,6 @@
 
 #include <internal/assert.h>
 #include <internal/cleanup.h>
-#include <internal/levels.h>
 #include <internal/output.h>
 
 #include <string.h>
@@ -73,18 +72,8 @@ struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
 
 struct quorum_survey {
     struct mk_tolerance now;
-    const struct membership_host *older; /* one whose release cannot raise the quorum, or NULL */
-    size_t willing;                      /* the voters that say that they would sign a raise */
+    size_t willing; /* the voters that say that they would sign a raise */
 };
-
-/* A host lists itself among the members of each committee, with the protocol that it knows. */
-static bool quorum_host_is_older(const struct mk_peer_status *status, const struct mk_peer *peer)
-{
-    const struct mk_component_status *c = mk_peer_component_at(status, 0);
-    const struct mk_reported_link *own = c != NULL ? mk_component_link(c, peer) : NULL;
-
-    return own != NULL && own->protocol < MK_PROTOCOL_RAISE;
-}
 
 static size_t quorum_count_voters(const struct membership_hosts *hosts)
 {
@@ -103,8 +92,6 @@ static struct quorum_survey quorum_ask(struct coa_tool *t, const struct membersh
 
     MK_ASSERT(all.n == 0 || hosts->v != NULL);
     for (size_t i = 0; i < all.n; i++) {
-        if (hosts->v[i].seated && quorum_host_is_older(all.v[i], &hosts->v[i].peer))
-            s.older = &hosts->v[i];
         s.willing += hosts->v[i].seated && society_host_says(all.v[i], "signs_raise");
     }
     society_statuses_done(all);
@@ -153,7 +140,7 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
         coa_tool_note(
             t,
             "note: the quorum may stay a majority. Raising it takes %zu hosts, and only %zu say "
-            "that they would sign; the others have declined, are older or do not answer",
+            "that they would sign; the others have declined or do not answer",
             s.now.quorum, s.willing);
         next = mk_tolerance_of(s.now.rule, then);
     }
@@ -177,11 +164,6 @@ static int quorum_decide(struct coa_tool *t, const struct membership *m,
 
     if (raised && !agrees)
         return coa_tool_error(t, MK_EREFUSED, "two thirds sign already, and that is permanent");
-    if (agrees && s.older != NULL)
-        return coa_tool_error(t, MK_ENOTSUP,
-                              "the host %.*s runs release 0.5.0 or earlier, which cannot raise the "
-                              "quorum; its owner must upgrade it first",
-                              SOCIETY_STR(s.older->name));
     if (agrees && s.now.rule != MK_TRUST_ALL && !t->json) {
         mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &next, NULL);
         coa_tool_print(t, "%s\n%.*s",

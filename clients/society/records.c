@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #define COPY_MAX (256u << 20)
-#define WHOLE ".record"    /* beside each file, with the fields that release 0.3.0 would refuse */
-#define DETAILS ".details" /* and with those that release 0.4.0 would, if it has any */
+#define WHOLE ".record"    /* beside each file, with all of its record; a stored one may lack it */
+#define DETAILS ".details" /* and with the record's details, if it has any */
 
 #define RECORDS_RELEASED_TABLE(F, S)   \
     F(S, mk_name, name)                \
@@ -43,7 +43,7 @@ MK_STRUCT_DEFINE(society_records_released, "Member", RECORDS_RELEASED_TABLE)
 MK_STRUCT_DECLARE(society_records_copy, RECORDS_COPY_TABLE)
 MK_STRUCT_DEFINE(society_records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
 
-/* From revision 3 on, a second file counts. The first stays for the commands of release 0.4.0. */
+/* From revision 3 on, a second file counts. The first says which revision the list has. */
 #define RECORDS_DETAILED_TABLE(F, S)  \
     F(S, mk_u64, version)             \
     F(S, membership_entries, entries) \
@@ -131,17 +131,6 @@ static void records_complete(struct membership_list *l, const struct membership_
     }
 }
 
-/* A sole host is certain to reach revision 3. With others, the import must not wait for that,
- * unless a role would be lost. */
-static uint32_t records_revision(struct membership_list *l)
-{
-    bool has_roles = false;
-
-    for (size_t i = 0; i < l->n; i++)
-        has_roles |= l->v[i].details.role != membership_role_Member;
-    return has_roles || membership_list_hosts(l, &l->arena).n <= 1 ? MEMBERSHIP_DETAILS_SINCE : 0;
-}
-
 int society_records_read(const struct membership *m, struct membership_list *ret,
                          struct mk_fault *ret_skipped, struct mk_fault *reterr)
 {
@@ -158,7 +147,7 @@ int society_records_read(const struct membership *m, struct membership_list *ret
     founder = membership_list_founder(&read);
     if (founder != NULL) {
         records_complete(&read, founder);
-        founder->uses = records_revision(&read);
+        founder->uses = MEMBERSHIP_DETAILS_SINCE;
         membership_list_set(ret, read.v, read.n);
     } else {
         rv = mk_fault_from(reterr, MK_EIO, ret_skipped,
@@ -202,7 +191,7 @@ int society_records_save(struct mk_env *loop, const char *dir, const struct memb
     struct membership_record whole = *x;
     int rv = 0;
 
-    whole.uses = x->founder ? 0 : x->uses; /* records_revision() decides that on each reading */
+    whole.uses = x->founder ? 0 : x->uses; /* the founder's is the list's revision */
     if (door_path_exists(details) ||
         !mk_bytes_eq(mk_encode_in(&a, &membership_details_type, &x->details),
                      mk_encode_in(&a, &membership_details_type, &(struct membership_details){0})))
@@ -216,7 +205,8 @@ int society_records_save(struct mk_env *loop, const char *dir, const struct memb
     return rv;
 }
 
-/* Hosts of release 0.3.0 cannot vote. They agree to a removal by signing the next roster. */
+/* Other hosts cannot vote on files. Under majority trust, the seat stays until they have the list.
+ */
 static void records_remove_host(struct membership_record *x, const struct membership *m)
 {
     if (!membership_record_has_ballot(x, membership_motion_RemoveHost, &m->charter->founder.peer) ||
@@ -259,7 +249,7 @@ int society_records_change(const struct membership *m, const struct membership_c
     return rv;
 }
 
-/* The directory is renamed so that a command of release 0.3.0 fails, rather than has no effect. */
+/* The directory is renamed so that nobody changes files that no longer count. */
 int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
 {
     struct membership_list list = {0};

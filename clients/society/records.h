@@ -1,6 +1,6 @@
 /* records.h - the member list in a host's directory.
  *
- *   members/       the founder's list until every host can replicate it, in the format of 0.3.0
+ *   members/       the founder's list until its host has put it into the log
  *   members.list   from then on, each host's copy of the replicated list; see also its .details
  *   pending/       signed commands that were given while the host was stopped */
 #ifndef SOCIETY_RECORDS_H

@@ -3,8 +3,6 @@
 #include "internal.h"
 #include "tickets.h"
 
-#include <internal/gather.h>
-
 struct deciding {
     struct society_node *s;
     const struct mk_peer *applicant;
@@ -68,13 +66,6 @@ static int registrar_renew(struct deciding *d, const struct membership_renew *ha
     answer->status.hosts = membership_list_hosts(&s->view.list, d->arena);
     if (!mk_id_eq(&has->files, &c->digest))
         answer->files = c->files;
-    if (x->host) {
-        /* Hosts up to release 0.4.0, and legacy/consent.c, send roster signatures this way. */
-        for (size_t i = 0; i < has->consents.n; i++)
-            mk_gather_hear(s->o.node, &has->consents.v[i].roster,
-                           &(struct mk_peer_signature){x->peer.v, has->consents.v[i].signature});
-        answer->proposals = s->proposals;
-    }
     return 0;
 }
 
@@ -105,7 +96,7 @@ static int registrar_submit(struct deciding *d, const struct membership_submit *
     return rv == 0 && joins && !x->trial ? registrar_renew(d, &(struct membership_renew){0}) : rv;
 }
 
-/* Release 0.3.0 signs no commands, so the host does it in its own name. */
+/* Join and Leave carry no signed command, so the host signs one in its own name. */
 static int registrar_vouch(struct deciding *d, struct membership_submit *x, struct mk_fault *reterr)
 {
     const struct membership_record *own = society_view_record(d->s, &d->s->o.key->peer);
@@ -177,9 +168,7 @@ static int registrar_list(struct deciding *d, size_t from, struct mk_fault *rete
 {
     const struct membership_list *l = &d->s->view.list;
     const struct membership_record *asker = society_view_record(d->s, d->applicant);
-    const bool detailed =
-        from >= MEMBERSHIP_WITH_DETAILS && membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE;
-    const size_t first = detailed ? from - MEMBERSHIP_WITH_DETAILS : from;
+    const size_t first = mk_sub_sat(from, MEMBERSHIP_WITH_DETAILS);
     const size_t n = mk_min(MEMBERSHIP_PAGE, mk_sub_sat(l->n, first));
     struct membership_record *v;
 
@@ -190,10 +179,7 @@ static int registrar_list(struct deciding *d, size_t from, struct mk_fault *rete
         v[i] = l->v[first + i];
         v[i].mandate.n = v[i].details.signed_invite.n = 0;
     }
-    if (detailed)
-        d->reply.entries = (struct membership_opt_entries){true, {v, n}};
-    else
-        d->reply.records = (struct membership_records){v, n};
+    d->reply.entries = (struct membership_opt_entries){true, {v, n}};
     return 0;
 }
 
@@ -268,28 +254,12 @@ static int registrar_ask(struct deciding *d, const struct membership_ask *ask,
     return rv;
 }
 
-/* A gateway of release 0.3.0 knows only the founder, and tickets of the first epoch. */
-static int registrar_released(struct deciding *d, const struct membership_request *r,
-                              struct mk_fault *reterr)
-{
-    int rv;
-
-    if (d->s->o.signer == NULL ||
-        d->s->renewer.m.state.status.standing != membership_standing_Member)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "the hosts issue tickets together; upgrade this program");
-    rv = registrar_query(d, &(struct membership_query){.u.basic = {*r}}, reterr);
-    if (rv == 0)
-        d->grant->note = mk_encode_in(d->arena, &membership_answer_type, &d->reply.answer);
-    return rv;
-}
-
 int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
                              const struct mk_peer *applicant, struct mk_bytes application,
                              struct mk_arena *arena, struct mk_fault *reterr)
 {
     struct society_node *s = mk_container_of(r, struct society_node, registrar);
-    struct deciding d = {s, applicant, society_now_s(s->o.loop), 1, ret, .arena = arena};
+    struct deciding d = {s, applicant, society_now_s(s->o.loop), .grant = ret, .arena = arena};
     struct membership_request request;
     struct membership_ask ask = {0};
     struct mk_fault fault = {{0}};
@@ -300,14 +270,13 @@ int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
                                          MK_BYTES(application.p + 1, application.n - 1), arena,
                                          reterr);
     if (mk_decode(&request, &membership_request_type, application, arena, NULL) != 0 ||
-        (request.tag == membership_request_Ask &&
-         mk_decode(&ask, &membership_ask_type, request.u.ask.bytes, arena, NULL) != 0))
+        request.tag != membership_request_Ask ||
+        mk_decode(&ask, &membership_ask_type, request.u.ask.bytes, arena, NULL) != 0)
         return mk_fault(reterr, MK_EREFUSED,
                         "it cannot read the request; install the version that the hosts run");
     rv = society_view_refresh(s, &fault);
     if (rv == 0)
-        rv = request.tag == membership_request_Ask ? registrar_ask(&d, &ask, &fault)
-                                                   : registrar_released(&d, &request, &fault);
+        rv = registrar_ask(&d, &ask, &fault);
     if (rv == 0)
         return 0;
     if (rv == MK_EFULL || rv == MK_EREFUSED)

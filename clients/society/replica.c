@@ -97,15 +97,13 @@ static void replica_changed_cb(struct mk_map *m, struct mk_bytes key, struct mk_
     replica_synced_cb(m);
 }
 
-/* The last list stays in force. MK_ENOTFOUND: the hosts' release does not replicate one. */
+/* The last list stays in force. */
 static void replica_ended_cb(struct mk_map *m, int status, const struct mk_fault *fault)
 {
     struct society_replica *r = mk_map_owner(m);
     struct mk_fault why;
 
     r->ended = true;
-    if (status == MK_ENOTFOUND && m == r->members)
-        r->s.view.holding = false;
     mk_fault(&why, status, "the replica cannot follow the member list: %.300s",
              fault != NULL ? fault->text : mk_strerror(status));
     if (coa_trouble_note(&r->list, why.text))

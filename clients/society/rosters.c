@@ -7,6 +7,7 @@
 #include "internal.h"
 #include "quorum.h"
 
+#include <internal/cleanup.h>
 #include <internal/gather.h>
 #include <internal/libc.h>
 
@@ -69,10 +70,10 @@ static struct mk_roster rosters_next(const struct mk_roster *r, size_t leaves,
     return (struct mk_roster){r->deployment, r->epoch + 1, mk_roster_id(r), {v, n}};
 }
 
-/* The founder's one change before majority trust. An older release cannot be a replica, so a second
- * voter stays until it is upgraded. */
+/* The founder's one change before majority trust. Stored societies may have two voters, of which
+ * the second becomes a replica once the member list is in the log. */
 static bool rosters_plan_first(struct society_node *s, struct mk_roster *ret,
-                               const struct mk_roster *r)
+                               const struct mk_roster *r, struct mk_arena *a)
 {
     const size_t missing = mk_sub_sat(MK_TRUST_MEMBERS_MIN, r->peers.n);
     struct mk_peer come[MEMBERSHIP_HOSTS_MAX];
@@ -81,18 +82,18 @@ static bool rosters_plan_first(struct society_node *s, struct mk_roster *ret,
     for (const struct mk_peer *p = r->peers.v; p < r->peers.v + r->peers.n; p++) {
         if (!mk_peer_eq(p, &s->o.key->peer) &&
             (rosters_has_ended(s, p) || (!enough && s->view.from_log))) {
-            *ret = rosters_next(r, (size_t)(p - r->peers.v), NULL, 0, &s->seats_arena);
+            *ret = rosters_next(r, (size_t)(p - r->peers.v), NULL, 0, a);
             return true;
         }
     }
     if (enough)
-        *ret = rosters_next(r, NOBODY, come, missing, &s->seats_arena);
+        *ret = rosters_next(r, NOBODY, come, missing, a);
     return enough;
 }
 
 /* The changes that the committee could make next, removals first. */
 static size_t rosters_plan(struct society_node *s, struct membership_proposal *ret,
-                           const struct mk_hosted *c)
+                           const struct mk_hosted *c, struct mk_arena *a)
 {
     const struct mk_roster *r = c->roster;
     struct mk_peer come[MEMBERSHIP_HOSTS_MAX];
@@ -100,13 +101,13 @@ static size_t rosters_plan(struct society_node *s, struct membership_proposal *r
     size_t n = 0;
 
     if (c->trust.rule == MK_TRUST_ALL)
-        return s->o.signer != NULL && rosters_plan_first(s, &ret->next, r);
+        return s->o.signer != NULL && rosters_plan_first(s, &ret->next, r, a);
     for (size_t i = 0; r->peers.n > MK_TRUST_MEMBERS_MIN && i < r->peers.n; i++) {
         if (n < CHANGES_MAX && rosters_has_ended(s, &r->peers.v[i]))
-            ret[n++].next = rosters_next(r, i, NULL, 0, &s->seats_arena);
+            ret[n++].next = rosters_next(r, i, NULL, 0, a);
     }
     for (size_t i = 0; i < n_come && n < CHANGES_MAX; i++)
-        ret[n++].next = rosters_next(r, NOBODY, &come[i], 1, &s->seats_arena);
+        ret[n++].next = rosters_next(r, NOBODY, &come[i], 1, a);
     return n;
 }
 
@@ -183,17 +184,14 @@ static int rosters_raise(struct society_node *s, const struct mk_hosted *c,
 int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
 {
     const struct membership_charter *charter = s->renewer.m.charter;
-    struct membership_proposal *all;
     struct mk_fault why = {{0}};
-    size_t count = 0;
+    MK_AUTO_ARENA(arena);
     bool failed = false;
 
     if (!s->view.from_log && !s->view.in_files)
         return 0;
-    s->renewer.consents = (struct membership_consents){0}; /* consent.c had them in that arena */
-    mk_arena_done(&s->seats_arena);
-    all = mk_arena_take(&s->seats_arena, charter->n_organisms * CHANGES_MAX * sizeof *all);
     for (size_t i = 0; i < charter->n_organisms; i++) {
+        struct membership_proposal planned[CHANGES_MAX];
         struct mk_hosted c;
         size_t n;
         int raising;
@@ -201,16 +199,14 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
         if (!mk_hosted_state(s->o.node, &c, &charter->deployments[i]) ||
             !mk_roster_has(c.roster, &s->o.key->peer))
             continue;
-        n = rosters_plan(s, all + count, &c);
-        for (size_t k = count; k < count + n; k++)
-            mk_datum_copy(&all[k].present, &mk_roster_type, c.roster, &s->seats_arena);
-        raising = rosters_raise(s, &c, all + count, n, &why);
+        n = rosters_plan(s, planned, &c, &arena);
+        for (size_t k = 0; k < n; k++)
+            mk_datum_copy(&planned[k].present, &mk_roster_type, c.roster, &arena);
+        raising = rosters_raise(s, &c, planned, n, &why);
         failed |= raising == MK_EREFUSED;
         if (raising != 0)
-            failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;
-        count += c.trust.rule != MK_TRUST_ALL ? n : 0;
+            failed |= rosters_propose(s, &c.trust, planned, n, &why) != 0;
     }
-    s->proposals = (struct membership_proposals){all, s->view.in_files ? count : 0};
     if (!failed || s->unrefused_ns == 0)
         s->unrefused_ns = mk_now(s->o.loop);
     if (mk_now(s->o.loop) < s->unrefused_ns + PATIENCE_NS)

@@ -4,7 +4,7 @@
 #include "internal.h"
 
 /* A host speaks for itself and its relays, but not for another host. A founder that has never moved
- * keeps the address of the files, which older releases had owners edit by hand. */
+ * keeps the address of the files, which its owner may have edited by hand. */
 static void seats_add_host(struct society_peers *io, const struct society_node *s,
                            const struct membership_host *h, struct mk_arena *a)
 {

@@ -101,7 +101,6 @@ const char *society_quote(struct mk_arena *a, const char *word)
 #define HELP_VIA \
     "--via: A relay through which agents reach this machine, as `coalition relay` prints it"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
-#define HELP_LONG "--long: Write the long form, for a recipient who runs release 0.3.0"
 #define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
 #define HELP_ACCEPT                                                                               \
     "--yes: Accept without asking for confirmation",                                              \
@@ -135,11 +134,10 @@ static const char *const invite_help[] = {
     "--reusable: Let each CI job join with its own short-lived key",
     "--uses: With --reusable, how many jobs may join in all (default: no limit)",
     "--idle: With --reusable, how long a job stays a member without a gateway (default: 1h)",
-    HELP_LONG,
     HELP_TIMEOUT,
     NULL};
 static const char *const add_host_help[] = {"--name: The new host's name", HELP_EXPIRES, HELP_OUT,
-                                            HELP_LONG, NULL};
+                                            NULL};
 static const char *const host_help[] = {
     HELP_AT,     HELP_VIA, HELP_LISTEN, "-o: The new directory (default: the society's name)",
     HELP_ACCEPT, NULL};
@@ -206,7 +204,7 @@ static const struct coa_command commands[] = {
      society_new, new_help, true},
     {"society invite",
      "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend] "
-     "[--role ROLE] [--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] "
+     "[--role ROLE] [--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] "
      "[--timeout S]",
      "Write an invitation for one agent, or for CI jobs.",
      "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
@@ -222,7 +220,7 @@ static const struct coa_command commands[] = {
      "them. "
      "The options also work after the removal. To remove a host, use `coalition host remove`.",
      NULL, society_remove, remove_help, true},
-    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE] [--long]",
+    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE]",
      "Invite another owner to host this society.\n"
      "If NAME has already accepted an invitation, this votes for its seat.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},

@@ -145,7 +145,6 @@ static int submit_import_batch(struct society_node *s, const struct mk_hosted *w
     const struct membership_list *l = &s->view.list;
     const struct membership_record *founder = membership_list_founder(l);
     struct membership_record *batch = mk_alloc(IMPORT_BATCH * sizeof *batch);
-    struct workspace_command c = {workspace_command_ImportMembers};
     struct mk_bytes known;
     size_t n = 0;
     int rv;
@@ -159,11 +158,10 @@ static int submit_import_batch(struct society_node *s, const struct mk_hosted *w
         batch[n] = *founder;
         batch[n++].ticket_life_s = submit_ticket_life_s(s);
     }
-    c.u.import_members.records = (struct membership_records){batch, n};
-    if (mk_machine_innermost(workspace->machine)->revision >= MEMBERSHIP_DETAILS_SINCE)
-        c = (struct workspace_command){workspace_command_ImportEntries,
-                                       .u.import_entries = {{batch, n}}};
-    rv = submit_send(s, &(struct society_submission){0}, &c, reterr);
+    rv = submit_send(s, &(struct society_submission){0},
+                     &(struct workspace_command){workspace_command_ImportEntries,
+                                                 .u.import_entries = {{batch, n}}},
+                     reterr);
     mk_free(batch);
     return rv == MK_EFULL ? 0 : rv;
 }
@@ -176,8 +174,7 @@ int society_view_import(struct society_node *s, struct mk_fault *reterr)
     struct mk_hosted workspace;
 
     if (s->o.signer == NULL || v->from_log || v->list.n == 0 || !mk_node_ready(s->o.node, NULL) ||
-        !mk_hosted_state(s->o.node, &workspace, &m->charter->workspace) ||
-        mk_machine_innermost(workspace.machine)->revision < membership_list_revision(&v->list))
+        !mk_hosted_state(s->o.node, &workspace, &m->charter->workspace) || workspace.replaying)
         return 0;
     if (v->in_files) {
         const int rv = society_records_freeze(m, reterr);

@@ -199,10 +199,10 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
                               "%s is an agent directory, and only hosts vote; name your host's "
                               "directory",
                               m->folder);
-    if (!replicated && society_has_removal_options(t))
-        return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
     if (!replicated)
-        return society_consent(t, m, name, seat);
+        return coa_tool_error(t, MK_EREFUSED,
+                              "this host has no member list yet; start it and the founder's host, "
+                              "and repeat this command");
     return votes_on_name(t, m, name, true,
                          seat ? membership_motion_AddHost : membership_motion_RemoveHost);
 }

@@ -10,12 +10,9 @@
 #include <mosaik/trust.h>
 
 #define MEMBERSHIP_PAGE 256u /* records in the reply to List */
-/* Added to List's `from`, it asks for `entries`. Hosts before revision 3 reply with an empty page.
- */
+/* Always added to List's `from`. The reply has `entries`. */
 #define MEMBERSHIP_WITH_DETAILS (1u << 24)
 #define MEMBERSHIP_CHANGES_MAX 128u
-/** Is this how a host of release 0.3.0 refuses an Ask? */
-bool membership_host_cannot_read(const struct mk_fault *refusal);
 
 #define MEMBERSHIP_SUBMIT_TABLE(F, S) \
     F(S, membership_command, command) \
@@ -37,7 +34,7 @@ MK_SEQ_DECLARE(membership_jtis, mk_b16)
     F(S, membership_jtis, jtis)
 MK_STRUCT_DECLARE(membership_revocation, MEMBERSHIP_REVOCATION_TABLE)
 
-/** Only Basic works with a founder of release 0.3.0. List is for members, and omits mandates. Show
+/** List is for members, and omits mandates. Show
  * gives the result of membership_show(), with the files. CheckRevocation changes nothing, and is
  * refused if the hosts would ignore that revocation. The founder's refusal of it decides, because
  * only its host has a record of the tickets that were issued under earlier settings. */

@@ -34,7 +34,6 @@ struct membership_poll {
     struct mk_network *net;
     struct mk_id root, pin;
     struct mk_buf query;
-    bool released; /* the founder runs release 0.3.0, and gets the bare request */
     struct call_host hosts[HOSTS_MAX];
     size_t n;
     struct mk_timer timer;
@@ -111,8 +110,7 @@ static void call_ask(struct call_host *h)
         ask.query = (struct membership_query){membership_query_Show, .u.show = {MK_ZERO_ID}};
     mk_encode(&inner, &membership_ask_type, &ask);
     request.u.ask.bytes = mk_buf_bytes(&inner);
-    mk_encode(&outer, &membership_request_type,
-              p->released && call_decides_alone(h) ? &ask.query.u.basic.request : &request);
+    mk_encode(&outer, &membership_request_type, &request);
     mk_application_cancel(&h->application);
     mk_issuer_apply_at(p->net, &h->application, &p->root, &h->peer, mk_buf_bytes(&outer),
                        UINT32_MAX);
@@ -257,30 +255,6 @@ static bool call_count(struct membership_poll *p)
     return true;
 }
 
-bool membership_host_cannot_read(const struct mk_fault *refusal)
-{
-    return mk_cause_of_older(MK_OLDER_SOCIETY, mk_str_of(refusal->text)) ==
-           MK_CAUSE_UNKNOWN_COMMAND;
-}
-
-static void call_founder_refused(struct call_host *h, int status, const struct mk_fault *fault)
-{
-    struct membership_poll *p = h->poll;
-
-    p->call->fault = *fault;
-    if (p->released || !membership_host_cannot_read(fault)) {
-        if (!p->expects_quorum)
-            call_finish(p->call, status);
-    } else if (p->query.p[0] != membership_query_Basic) {
-        call_finish(p->call, mk_fault(&p->call->fault, MK_ENOTSUP,
-                                      "the founder's host runs an older release; ask its owner to "
-                                      "upgrade and restart it"));
-    } else {
-        p->released = true;
-        call_ask(h);
-    }
-}
-
 static void call_learn(struct call_host *h)
 {
     struct membership_poll *p = h->poll;
@@ -302,18 +276,17 @@ static void call_answered_cb(struct mk_application *x, int status, const struct 
     if (mk_peer_eq(&h->peer, &h->poll->awaited.v))
         h->poll->awaited.some = false;
     if (status != 0) {
-        if (call_decides_alone(h) && !h->poll->awaited.some)
-            call_founder_refused(h, status, fault);
+        if (call_decides_alone(h) && !h->poll->awaited.some) {
+            h->poll->call->fault = *fault;
+            if (!h->poll->expects_quorum)
+                call_finish(h->poll->call, status);
+        }
         return;
     }
     mk_arena_done(&h->arena);
     mk_datum_copy(&h->granted, &mk_granted_type, granted, &h->arena);
     h->reply = (struct membership_reply){0};
-    if (h->poll->released && call_decides_alone(h))
-        status =
-            mk_decode(&h->reply.answer, &membership_answer_type, h->granted.note, &h->arena, NULL);
-    else
-        status = mk_decode(&h->reply, &membership_reply_type, h->granted.note, &h->arena, NULL);
+    status = mk_decode(&h->reply, &membership_reply_type, h->granted.note, &h->arena, NULL);
     h->replied = status == 0 && h->reply.changes.n == 0;
     if (h->replied)
         call_count(h->poll);

@@ -103,7 +103,7 @@ MK_STRUCT_DECLARE(membership_details, MEMBERSHIP_DETAILS_TABLE)
     F(S, mk_id, invited_by)           /* a record's id */                                        \
     F(S, mk_opt_id, sponsor)          /* the identity with which it ends */                      \
     F(S, mk_u16, allowance)           /* how many agents it may sponsor at a time */             \
-    F(S, mk_opt_peer, verifier)       /* the invitation's public key; release 0.3.0 had none */  \
+    F(S, mk_opt_peer, verifier)       /* the invitation's public key; 0.3.0 stored none */       \
     F(S, mk_id, invitation)           /* the hash of what the invitee was sent */                \
     F(S, membership_mandate, mandate) /* proposed; dropped once nobody can join by it */         \
     F(S, mk_u32, uses)                /* left, if it is reusable; the founder's: the revision */ \

@@ -112,7 +112,6 @@ struct membership_renewer {
     struct mk_network *net;
     uint32_t every_ms; /* at the longest */
     bool writes_files; /* a host that keeps the charter itself takes none from others */
-    struct membership_consents consents; /* for the next request; borrowed */
     /** After each request. `call` has its outcome, and m what came of it. */
     void (*asked)(struct membership_renewer *r);
     struct membership_call call;

@@ -116,7 +116,7 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
         return;
     }
     request.u.renew = (struct membership_renew){r->m.iat, r->m.exp, r->m.state.status.until_s,
-                                                r->m.charter->digest, r->consents};
+                                                r->m.charter->digest};
     if (membership_query_start(&r->call, &r->m, r->net,
                                &(struct membership_query){.u.basic = {request}}, ASK_MS) != 0)
         renewer_end(r);

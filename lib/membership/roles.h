@@ -5,9 +5,6 @@
 
 #include "membership/list.h"
 
-/** Part of a host's refusal of a reader's write. Released gateways look for it. */
-#define MEMBERSHIP_IS_READER "this member is a reader"
-
 /** The role that is in force: the agents of a reader are readers, whatever their details say. */
 membership_role_d membership_list_role(const struct membership_list *l,
                                        const struct membership_record *x);

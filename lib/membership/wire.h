@@ -38,9 +38,9 @@ MK_STRUCT_DECLARE(membership_join, MEMBERSHIP_JOIN_TABLE)
 #define MEMBERSHIP_RENEW_TABLE(F, S)                            \
     F(S, mk_u64, iat) /* of its tickets; 0: some are missing */ \
     F(S, mk_u64, exp)                                           \
-    F(S, mk_u64, until_s) /* as it last heard */                \
-    F(S, mk_id, files)    /* their digest */                    \
-    F(S, membership_consents, consents)
+    F(S, mk_u64, until_s)               /* as it last heard */  \
+    F(S, mk_id, files)                  /* their digest */      \
+    F(S, membership_consents, consents) /* always empty */
 MK_STRUCT_DECLARE(membership_renew, MEMBERSHIP_RENEW_TABLE)
 
 #define MEMBERSHIP_WRAPPED_TABLE(F, S) F(S, mk_blob, bytes) /* pc(MemberAsk) of ask.h */
@@ -95,7 +95,7 @@ MK_SEQ_DECLARE(membership_proposals, membership_proposal)
 #define MEMBERSHIP_ANSWER_TABLE(F, S)                                       \
     F(S, membership_status, status)                                         \
     F(S, membership_files, files)         /* none: they are as they were */ \
-    F(S, membership_proposals, proposals) /* that wait for the hosts' consent */
+    F(S, membership_proposals, proposals) /* always empty */
 MK_STRUCT_DECLARE(membership_answer, MEMBERSHIP_ANSWER_TABLE)
 
 #endif

@@ -4,7 +4,7 @@
  *   index.c    the maps that say where each record is
  *   sealing.c  which tasks go into a segment, and their removal once it is stored
  *   restore.c  how a task comes back
- *   adopt.c    records from the hosts' old archives */
+ *   past/adopt.c  records from the hosts' old archives */
 #ifndef ORGANISMS_BOARD_ARCHIVING_H
 #define ORGANISMS_BOARD_ARCHIVING_H
 
@@ -178,7 +178,7 @@ void board_parts_drop_all(struct board_machine *b, const struct mk_id *subject);
 void board_parts_expire(struct board_machine *b);
 int board_restore(struct board_machine *b, struct mk_apply *a, const struct board_part *part);
 
-/* --- adopt.c ---------------------------------------------------------------------------------- */
+/* --- past/adopt.c ----------------------------------------------------------------------------- */
 
 #define BOARD_PENDING_OF_HOST 2u
 /** How many of a host's segments wait to be stored. At the limit, its Adopt is refused. */

@@ -391,7 +391,7 @@ static struct mk_bytes aside_with_line(struct mk_apply *a, struct mk_bytes old,
     return mk_str_bytes(mk_arena_keep(mk_apply_arena(a), &text));
 }
 
-/* It adds no record, so released programs see the same history, versions and news. */
+/* It adds no record, so readers see the same history, versions and news. */
 static void aside_describe_claim(struct board_machine *b, struct mk_apply *a,
                                  const struct board_card *card, struct mk_bytes text)
 {

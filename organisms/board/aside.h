@@ -1,7 +1,7 @@
 /* aside.h - tasks that are not for others now (revision 6; spec/society.md).
  *
  * A question postpones a task until it is answered. Keeping assigns a task for a limited time, and
- * an answer keeps the task for the asker. Both are tags, so released readers see an ordinary
+ * an answer keeps the task for the asker. Both are tags, so readers of `tasks` see an ordinary
  * postponed or assigned task.
  *
  * From revision 7 a third tag names the assignee's worker that the task waits for. It belongs to

@@ -1,7 +1,7 @@
 /* closing.c - the command Close, which ends a task as done although nobody has claimed it
  * (state.h).
  *
- * The sender stands in as the worker, so released readers see an ordinary result. */
+ * The sender stands in as the worker, so readers see an ordinary result. */
 #include "board/listing.h"
 #include "board/state.h"
 

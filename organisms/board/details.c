@@ -1,6 +1,6 @@
 /* details.c - the maps `details`, `texts` and `admins` of revision 3 (state.h).
  *
- * Released readers decode cards, so whatever a task has gained since is in its detail. */
+ * A card's layout is fixed, so whatever a task has gained since is in its detail. */
 #include "board/state.h"
 
 struct board_detail *board_detail_of(const struct board_machine *b, const struct mk_id *task)

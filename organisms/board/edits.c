@@ -206,7 +206,7 @@ static int edits_check(const struct board_machine *b, struct mk_apply *a,
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
-/* Released readers find a result at the task's `seq`, so this trace does not move that. */
+/* Readers find a result at the task's `seq`, so this trace does not move that. */
 void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                         const struct mk_peer *by)
 {

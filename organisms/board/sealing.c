@@ -253,7 +253,7 @@ static struct board_queued sealing_oldest(const struct board_archive *x, bool on
     return *done;
 }
 
-/* The workers of its dependants and children will read it, maybe through an older gateway. */
+/* The workers of its dependants and children will read it. */
 static bool sealing_is_needed(const struct board_machine *b, const struct mk_id *task)
 {
     const struct coa_range links = coa_table_range(&b->links, task, sizeof *task);

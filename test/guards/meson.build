@@ -5,7 +5,7 @@ guards_lib = static_library('guards', 'signers.c', '../unit/proof_bed.c', '../un
 guards_objects = {'files': program_lib.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
 guards_link_args = {'coupons': '-Wl,--wrap=mk_execute_wait'}
 foreach name : ['barriers', 'committee', 'coupons', 'files', 'keys', 'lookups', 'members', 'messages', 'proofs', 'quorums',
-                'ranges', 'records', 'reports', 'seats', 'society', 'tickets']
+                'ranges', 'records', 'reports', 'society', 'tickets']
   test('guards_' + name,
        executable('test_' + name, 'test_' + name + '.c',
                   include_directories: [organisms_test_inc, include_directories('../../programs/coalition')],

@@ -1,4 +1,4 @@
-/* missing_files.c - lists the attachments that tasks name and no host has (legacy.h).
+/* missing_files.c - lists the attachments that tasks name and no host has (adoption.h).
  *
  * Only releases up to 0.4.0 could lose one, so the tasks are searched once, after the upgrade. */
 #include "society/internal.h"

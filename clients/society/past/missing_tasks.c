@@ -1,7 +1,7 @@
-/* missing_tasks.c - finds the tasks that left the board and that no host has sent (legacy.h).
+/* missing_tasks.c - finds the tasks that left the board and that no host has sent (adoption.h).
  *
  * The board kept no list of them. But its traces name tasks, and so do the cards of other tasks. */
-#include "legacy.h"
+#include "society/adoption.h"
 
 #include "board/archiving.h"
 #include "gateway/data/text.h"

@@ -1,4 +1,4 @@
-/* old_files.c - gives archived attachments back to the workspace (legacy.h). */
+/* old_files.c - gives archived attachments back to the workspace (adoption.h). */
 #include "society/internal.h"
 
 #include <internal/cleanup.h>

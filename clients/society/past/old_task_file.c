@@ -1,5 +1,5 @@
-/* old_task_file.c - reads a file that society_archive_task() wrote (legacy.h). */
-#include "legacy.h"
+/* old_task_file.c - reads a file archive/tasks/ID.json (adoption.h). */
+#include "society/adoption.h"
 
 #include "gateway/data/text.h"
 

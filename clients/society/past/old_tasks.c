@@ -1,8 +1,8 @@
-/* old_tasks.c - offers the host's old files of tasks to the board (legacy.h).
+/* old_tasks.c - offers the host's old files of tasks to the board (adoption.h).
  *
  * The board's index shows what is left to do, so a pass may be interrupted or repeated. A marker
  * only spares later starts the reading. */
-#include "legacy.h"
+#include "society/adoption.h"
 
 #include "board/archiving.h"
 #include "board/erasing.h"

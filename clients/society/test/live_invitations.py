@@ -56,7 +56,7 @@ def only_joins(team):
 def not_attached(team):
     """`attach` refuses an invitation of either form, also quoted in a mail, but not a text that names the markers"""
     outbox, markers = team.folder / 'alice/outbox', 'Copy from BEGIN-COALITION-INVITATION- to -END-COALITION-INVITATION.\n'
-    line, long = team.invite('unused').read_text(), team.invite('unused-long', '--long').read_text()
+    line, long = team.invite('unused').read_text(), team.invite('unused-long', *team.long_form()).read_text()
     (outbox / 'line').write_text(line)
     (outbox / 'long').write_text(long)
     (outbox / 'mail').write_text(markers + 'BEGIN COALITION INVITATION\n' + long.replace('\n', '\r\n> '), 'utf-16')

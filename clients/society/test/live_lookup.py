@@ -41,7 +41,7 @@ def roster(team):
 
 def altered(team):
     """the host refuses either form with another expiry date and a matching checksum"""
-    for offset, *options in (EXPIRY,), (LONG_EXPIRY, '--long'):
+    for offset, *options in (EXPIRY,), (LONG_EXPIRY, *team.long_form()):
         assert 'was altered after it was written' in (said := join(team, offset, lambda byte: [byte ^ 1], *options)), said
         assert team.states()['bob'] == 'invited'
 

@@ -104,10 +104,8 @@ def editor(team):
 
 
 def mandate(team):
-    """edits have their own rate, except in an invitation for release 0.3.0, which cannot parse that"""
-    team.join('old', '--long')
+    """edits have their own rate"""
     assert 'update_task' in (team.folder / 'ann/mandate.toml').read_text()
-    assert 'update_task' not in (team.folder / 'old/mandate.toml').read_text()
 
 
 def fork(team):

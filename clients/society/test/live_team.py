@@ -80,7 +80,7 @@ def mail(team):
     line = team.invite('dave').read_text()
     assert len(line.splitlines()) == 1 and len(line) < 400, len(line)
     mail_and_damage(team, line)
-    mail_and_damage(team, team.invite('dora', '--long').read_text())
+    mail_and_damage(team, team.invite('dora', *team.long_form()).read_text())
 
 
 def mail_and_damage(team, text):

@@ -74,7 +74,6 @@ static const struct {
     const char *pattern;
     enum mk_cause cause;
 } older_own_forms[] = {
-    {MK_OLDER_SOCIETY, "*it cannot read the request*", MK_CAUSE_UNKNOWN_COMMAND},
     {MK_OLDER_SOCIETY, "* needs no ticket; *", MK_CAUSE_INVALID},
     {MK_OLDER_SOCIETY, "*newer tickets are due*", MK_CAUSE_STALE},
     {MK_OLDER_GATEWAY, "this build has no such tool", MK_CAUSE_UNSUPPORTED},

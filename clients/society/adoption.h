@@ -1,32 +1,12 @@
-/* legacy.h - what a host does only for earlier releases, or for the data that they left. */
-#ifndef SOCIETY_LEGACY_H
-#define SOCIETY_LEGACY_H
+/* adoption.h - how a host adopts the tasks and attachments that old releases stored (past/). */
+#ifndef SOCIETY_ADOPTION_H
+#define SOCIETY_ADOPTION_H
 
 #include "society/archive.h"
 
 #include <internal/filestore.h>
 
-struct coa_tool;
-struct membership;
-struct membership_proposals;
 struct society_node;
-
-/* --- changes of hosts while only the founder has the member list (consent.c) ------------------ */
-
-/** Agrees that a host gets, or loses, its seat. */
-int society_consent(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
-/** Signs those of the proposals to which the host's owner has agreed. */
-void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals);
-
-/* --- the map `names`, for gateways that read it ----------------------------------------------- */
-
-/** The versions at which the map `names` last matched the member list. */
-struct society_names {
-    uint64_t map, list;
-    uint64_t due_ns; /* when a follower corrects it; 0: it matches */
-};
-/** Corrects the map `names` (names.c). It blocks. */
-int society_names_work(struct society_node *s, struct mk_fault *reterr);
 
 /* --- attachments that releases up to 0.4.0 moved to a host's `archive/artifacts` -------------- */
 
@@ -59,7 +39,7 @@ int society_missing_files_report(struct society_node *s, struct mk_fault *reterr
 
 /* --- tasks that left the board before it had an archive of its own ---------------------------- */
 
-/* Until the board's revision 5, each host writes them to archive/tasks/ID.json. Then it offers
+/* Before the board's revision 5, each host wrote them to archive/tasks/ID.json. It offers
  * those files to the board, and keeps them. */
 
 /** The record that such a file stands for; lent from a. Hosts that wrote the same task get the same
@@ -71,8 +51,8 @@ int society_missing_files_report(struct society_node *s, struct mk_fault *reterr
 int society_adopt_old_tasks(struct society_node *s, struct mk_fault *reterr);
 
 /** The tasks that the board's links and traces name, but that are neither on it nor in its archive.
- * With `reads_files` it also reads the traces in the host's archive. Sorted, and lent from a. The
- * board has revision 5 or later. (missing_tasks.c) */
+ * With `reads_files` it also reads the traces in the host's archive. Sorted, and lent from a.
+ * (missing_tasks.c) */
 struct mk_ids society_missing_tasks(const struct society_local *l, bool reads_files,
                                     struct mk_arena *a);
 
