@@ -285,11 +285,6 @@ static int erasing_add_attachments(struct erasing *x)
     const char *id;
     int status = 0;
 
-    if (all == NULL && erases)
-        erase_add_gap(
-            x->findings,
-            json_string("an older gateway is running, which does not list the task's attachments; "
-                        "end it with `coalition agent stop`, and run this again"));
     json_object_foreach(all, id, added_by)
     {
         if (!erases)
@@ -424,7 +419,7 @@ static int erasing_report(struct erasing *x, int status)
             "and others when they next connect. `coalition status %s` shows which hosts have "
             "finished.\n"
             "Revoke any secret that was in it. Backups, earlier exports and forks, what people and "
-            "models have read, and machines that stay off, run 0.4.0 or were removed still have "
+            "models have read, and machines that stay off or were removed still have "
             "it.",
             (unsigned long long)x->erased, erasing_plural(x->erased),
             coa_tool_word_or(

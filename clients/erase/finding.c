@@ -42,7 +42,8 @@ bool erase_list(struct import_session *s, json_t *io_findings, int *ret_status, 
     error = json_object_get(s->value, "error");
     if (*ret_status != 0 || (error == NULL && s->value != NULL))
         return *ret_status == 0;
-    /* An older gateway's `not_found` does not mean that there is nothing to search. */
+    /* The `not_found` of a gateway that lacks the tool does not mean that there is nothing to
+     * search. */
     if (searched == NULL || s->value == NULL || import_session_lacks_tool(s))
         *ret_status = import_session_report(s);
     else if (!web_is(error, "code", "not_found"))

@@ -1,7 +1,8 @@
 /* additions.h - an owner's consent to run the organisms that a rotation adds.
  *
- * The signed decision is not enough: earlier releases describe the same proposal as only listing
- * them. So `host agree` leaves a file in `releases` for each organism that it said would run. */
+ * The signed decision is not enough: an owner may have stored it when the same proposal meant only
+ * listing them. So `host agree` leaves a file in `releases` for each organism that it said would
+ * run. */
 #ifndef HOST_ADDITIONS_H
 #define HOST_ADDITIONS_H
 

@@ -1,8 +1,8 @@
 /* deleting.c - see deleting.h. */
 #include "host/deleting.h"
 
-/* The operator needs the old members until it has signed the successor's Deployment. A release of
- * 0.5.0 states no grace, and frees nothing. */
+/* The operator needs the old members until it has signed the successor's Deployment. A release that
+ * 0.5.0 stored states no grace, and frees nothing. */
 enum deleting_verdict deleting_check_predecessor(const struct deleting_predecessor *f)
 {
     if (!f->is_complete)

@@ -266,11 +266,6 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
     import_session_limit_patience(&r->session);
     status = import_read(&r->session, io, &reading);
     r->session.patience_ms = 0;
-    if (status == 0 && r->plan.update && !io->takes_revisions)
-        return coa_tool_error(r->tool, MK_EREFUSED,
-                              "--update needs a release after 0.4.0 on all hosts and in the "
-                              "gateway; upgrade the hosts, and run `coalition agent stop %s`",
-                              coa_tool_word(r->tool, "HOME", 0));
     if (status == 0 && io->lost > 0)
         coa_tool_note(r->tool, "warning: no host has %s of the archive, which may be added again",
                       import_counted(r->tool, io->lost, "task"));

@@ -41,9 +41,8 @@ static void omitted_explain_tasks(struct coa_tool *t, size_t n, bool exact)
                                  n == 1 ? "task that has" : "tasks that have");
 
     coa_tool_note(t,
-                  "warning: the export omits %s. A society exports them once all of its hosts are "
-                  "upgraded; until then, a host's owner lists them with `coalition society archive "
-                  "DIR --json`. Other boards delete them.",
+                  "warning: the export omits %s. In a society, a host's owner lists them with "
+                  "`coalition society archive DIR --json`. Other boards delete them.",
                   which);
 }
 

@@ -134,7 +134,6 @@ static int reading_board(struct pass *p)
     b->readers = json_incref(json_object_get(last, "readers"));
     b->is_admin = json_is_true(json_object_get(last, "admin"));
     b->is_editor = json_is_true(json_object_get(last, "editor"));
-    b->takes_revisions = json_is_true(json_object_get(last, "takes_revisions"));
     b->now_ms = web_get_number(last, "now_ms");
     return status;
 }

@@ -49,7 +49,6 @@ struct import_snapshot {
     json_t *names;   /* by peer, in hex */
     json_t *readers; /* the set of those who cannot be assigned a task, in hex; may be NULL */
     bool is_admin, is_editor;
-    bool takes_revisions; /* its hosts know the item Revise */
     uint64_t now_ms;
     size_t open_max; /* unfinished tasks of one author; 0: unknown */
     size_t archived; /* tasks that have left the board and were not read, if they were counted */

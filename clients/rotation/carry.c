@@ -7,7 +7,6 @@
 #include "rotation/rosters.h"
 
 #include <internal/code_key.h>
-#include <internal/levels.h>
 #include <internal/toml.h>
 #include <internal/freed.h>
 #include <mosaik/roster.h>
@@ -253,8 +252,6 @@ static const char *carry_advise_placeholder(struct rotation *r)
 static const char *carry_old_lacks(struct rotation *r, const struct mk_component_status *old,
                                    const struct mk_reference *new)
 {
-    if (old->protocol < MK_PROTOCOL_CARRY)
-        return "every member must first run this release, and all must be up together once";
     if (old->has_malformed_roster ||
         !rotation_has_peers(&(struct mk_roster){.peers = old->roster}, new->roster.peers))
         return "the new `committee` must be the present members, as `coalition committee` lists "

@@ -5,7 +5,6 @@
 #include "rotation/propose.h"
 
 #include <internal/hosted.h>
-#include <internal/levels.h>
 
 #define DETACH_SENT "mandate.sent" /* in the operator's folder, once a member has the mandate */
 
@@ -19,14 +18,6 @@ bool rotation_was_detached(struct rotation *r)
 static int detach_check_members(struct rotation *r, const struct rotation_view *v, void *unused)
 {
     (void)unused;
-    for (unsigned i = 0; i < v->health.n; i++) {
-        const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
-
-        if (mk_network_is_older(r->o->network, &v->health.members[i].peer, MK_PROTOCOL_MANDATE))
-            return mk_fault(r->fault, MK_EREFUSED,
-                            "%s runs 0.5.0 or earlier; upgrade it, or leave out --detach",
-                            a->address.p);
-    }
     return rotation_need_answers(r, v);
 }
 

@@ -33,7 +33,7 @@ MK_STRUCT_DECLARE(rotation_progress, FOLLOW_PROGRESS_TABLE)
 MK_STRUCT_DECLARE(rotation_learned, FOLLOW_LEARNED_TABLE)
 MK_SEQ_DECLARE(rotation_learned_moves, rotation_learned)
 
-/* Apart from the progress, whose form 0.5.0 has fixed. */
+/* Apart from the progress, whose stored form is fixed. */
 #define FOLLOW_MEMORY_TABLE(F, S)                                                 \
     F(S, rotation_learned_moves, moves)                                           \
     F(S, mk_bool, has_signed) /* a marker of an old deployment */                 \

@@ -110,7 +110,6 @@ bool rotation_reverts_code(const struct rotation_move *m)
            losses_code_of(&new, m->change.after) && mk_id_eq(&old.module.hash, &new.module.hash);
 }
 
-/* A node of release 0.4.0 or older does not count a map's entries. */
 static void losses_count(struct rotation_loss *io, const struct mk_component_status *c)
 {
     io->measured = c->has_surfaces;

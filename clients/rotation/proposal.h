@@ -57,7 +57,7 @@ MK_STRUCT_DECLARE(rotation_update, ROTATION_UPDATE_TABLE)
     F(S, rotation_blobs, entries) /* signed drafts for the new Chronicle */
 MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 
-/* How the notes of some states begin. Commands of earlier releases act on these words. */
+/* How the notes of some states begin. */
 #define ROTATION_NOTE_DECIDED "a quorum has agreed; waits for the operator"
 #define ROTATION_NOTE_ABSENT "the rotation has begun without this node"
 #define ROTATION_NOTE_COMPLETE "the rotation is complete"

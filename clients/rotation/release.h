@@ -8,14 +8,14 @@
 
 #include <mosaik/records.h>
 
-#define ROTATION_GRACE "grace"         /* in milliseconds; a release of 0.5.0 lacks it */
+#define ROTATION_GRACE "grace"         /* in milliseconds; one that 0.5.0 stored lacks it */
 #define ROTATION_DETACHED "detached"   /* empty: the nodes carry it out without the operator */
 #define ROTATION_ABANDONED "abandoned" /* empty: its deployments replace nothing */
 #define ROTATION_MANIFEST "release.json"
 #define ROTATION_COALITION "coalition.toml"
 
 /** Stands for `--grace 0` in the terms and the release of a rotation that keeps data. There, 0 is
- * the default, which keeps the old log on disk. Release 0.6.0 reads both as no grace. */
+ * the default, which keeps the old log on disk. */
 #define ROTATION_NO_GRACE_MS 1u
 
 struct mk_env;
@@ -62,7 +62,7 @@ MK_STRUCT_DECLARE(rotation_release, ROTATION_RELEASE_TABLE)
                                          const char *folder, struct mk_fault *reterr);
 bool rotation_release_has(const struct rotation_release *r, struct mk_str file);
 /** The file that names the deployment whose state `deployment` keeps; lent from a. It is no field
- * of the manifest, since nodes of earlier releases must still read that. */
+ * of the manifest, whose stored form is fixed. */
 const char *rotation_predecessor_name(struct mk_arena *a, const struct mk_id *deployment);
 /** Reads that file of a checked release. *ret is none if the deployment starts empty. Fails as
  * rotation_release_read() does. */

@@ -51,8 +51,7 @@ struct mk_id rotation_outcome(struct rotation *r)
     return terms_hash_plan(r, /* committees= */ true);
 }
 
-/* The terms do not state which states are kept, but their outcome covers what is carried. So nodes
- * of 0.5.0 still read all other proposals, and cannot agree to such a one. */
+/* The terms do not state which states are kept, but their outcome covers what is carried. */
 int rotation_plan_by_terms(struct rotation *r, const struct rotation_terms *t)
 {
     struct mk_id outcome;

@@ -259,8 +259,7 @@ static void withdraw_tell_users(struct rotation *r, bool was_announced)
     if (r->starts)
         rotation_note(r,
                       "the nodes retire the new deployments that have started, and drop them after "
-                      "the grace; on a node of 0.5.0, remove releases/proposal-%.16s and restart",
-                      MK_HEX(&r->proposal->hash));
+                      "the grace");
 }
 
 int rotation_cancel_proposal(struct rotation *r)

@@ -10,7 +10,7 @@
 #include <coalition/service.h>
 
 #define SOCIETY_GRACE_MS COA_HOUR_MS
-/** Stands for "no deadline" in published times. Released readers compute with those, so it cannot
+/** Stands for "no deadline" in published times. Readers compute with those, so it cannot
  * be UINT64_MAX. */
 #define SOCIETY_CENTURY_MS (36500 * (uint64_t)COA_DAY_MS)
 

@@ -9,7 +9,7 @@
 
 #define COA_RELAYS_MAX 4u /* of one host */
 
-/** Begins a relay's line in a host's contact. Earlier releases read it as a comment. */
+/** Begins a relay's line in a host's contact. */
 #define COA_VIA_LINE "# via "
 
 struct mk_peer_status;

@@ -75,24 +75,6 @@ static int composite_commit(struct mk_machine *base, struct span *s, struct mk_a
     return MK_ENOTFOUND; /* it belongs to none of the framework's cases */
 }
 
-static bool composite_needs_growth(const struct mk_machine *base, const struct span *s,
-                                   const struct mk_surface_spec *spec, struct mk_bytes payload)
-{
-    const struct coa_observed *source = mk_container_of(spec, struct coa_observed, surface);
-    struct mk_bytes entry = {0}, trimmed = {0};
-    struct mk_arena arena = {0};
-    struct mk_fault why = {{0}};
-    bool needs;
-
-    if (composite_knows_growth(source, s, base->revision))
-        return false;
-    needs = composite_entry(&entry, source, base->revision, payload, &arena, &why) == 0 &&
-            organism_trim_entry(&trimmed, source, base->revision, entry, &arena, &why) == 0 &&
-            trimmed.n < entry.n;
-    mk_arena_done(&arena);
-    return needs || mk_is_later_variant(&why);
-}
-
 static void composite_missed(struct mk_machine *base, struct mk_apply *a,
                              const struct span_missed *gap)
 {
@@ -276,7 +258,6 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .holds = composite_holds,
                                   .defers = composite_defers,
                                   .expects = composite_expects,
-                                  .needs_growth = composite_needs_growth,
                                   .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)
         return MK_EINVALID;

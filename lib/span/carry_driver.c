@@ -13,8 +13,6 @@ static enum span_crossing crossing_carry(struct span_source *src, struct mk_rost
     const struct span_command c = {
         span_command_Carry, .u.carry = {mk_member_id_of(&src->member.stable_id), chain, carried}};
 
-    if (!src->runs)
-        return SPAN_CROSSING_OUTDATED;
     span_command_put(&src->command, &c, NULL);
     return SPAN_CROSSING_WAITS;
 }
@@ -26,18 +24,6 @@ static bool crossing_is_traced(struct span_source *src)
         return false;
     src->traced = src->deployment;
     return true;
-}
-
-/* Has the state observed a predecessor of the bond's deployment? */
-static bool crossing_would_repeat(const struct span_source *src, const struct span_seat *seat)
-{
-    for (size_t i = 0; i < seat->n_histories; i++) {
-        const struct mk_id *deployment = &seat->histories[i].deployment;
-
-        if (!mk_id_eq(deployment, &src->deployment) && mk_bond_continues(src->bond, deployment))
-            return true;
-    }
-    return false;
 }
 
 /* The bond's deployment has a predecessor, and is not the enrolled one. */
@@ -72,9 +58,7 @@ enum span_crossing span_source_cross(struct span_source *src)
     carried = mk_bond_origin(src->bond);
     if (carried.n == 0)
         return SPAN_CROSSING_NONE;
-    if (!src->runs && crossing_would_repeat(src, seat))
-        return SPAN_CROSSING_OUTDATED;
     if (!enrolled)
         return crossing_enrol(src, seat);
-    return src->runs ? crossing_carry(src, chain, carried) : SPAN_CROSSING_NONE;
+    return crossing_carry(src, chain, carried);
 }

@@ -145,7 +145,7 @@ static bool driver_gap_may_close(const struct span_driver *d, const struct span_
 {
     const struct span_skip gap = driver_gap(src, w);
 
-    return src->runs && gap.after > 0 && gap.next > gap.after + 1 &&
+    return gap.after > 0 && gap.next > gap.after + 1 &&
            !d->span->rules.recent_only[src->member.role] && !driver_must_enrol(d, src, w) &&
            mk_now(d->loop) - driver_stalled_ns(src, w) <
                2 * mk_host_patience_ms(d->host, GRACE_MS, 3) * MK_MS;
@@ -206,8 +206,7 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
 {
     const struct span_waiting *w = span_source_next(src, NULL);
 
-    if (w == NULL || src->sent != NULL || src->handed_over || src->grown ||
-        (w->burst != NULL && !src->runs))
+    if (w == NULL || src->sent != NULL || src->handed_over)
         return NULL;
     return driver_has_turn(d, src, w) && !driver_is_held(d, src, w) &&
                    !driver_gap_may_close(d, src, w)
@@ -255,7 +254,7 @@ static bool driver_may_join(const struct span_driver *d, const struct span_sourc
                             const struct span_waiting *w)
 {
     return w->burst == NULL && !driver_must_enrol(d, src, w) &&
-           (w == span_source_next(src, NULL) || !src->runs || w->exhibit.index == w->after + 1);
+           (w == span_source_next(src, NULL) || w->exhibit.index == w->after + 1);
 }
 
 /* Adds as many of a member's commits as fit. */
@@ -396,7 +395,7 @@ static void driver_choose(struct span_driver *d)
         driver_seal(d);
         return;
     }
-    if (mk_host_tolerates_liars(d->host) && span_revision(d->span) > 0) {
+    if (mk_host_tolerates_liars(d->host)) {
         for (size_t i = 0; i < d->n_sources && d->executing == 0; i++)
             driver_report_gap(d, d->sources[i]);
     }

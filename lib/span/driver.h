@@ -63,8 +63,6 @@ struct span_source {
     size_t queued, queued_bytes;
     uint64_t no_room_ns;        /* since when span_rules.backlog_room is 0; 0: it is not */
     size_t run_items;           /* that the next Run may have */
-    bool runs;                  /* the revision in force had Runs at the last sync */
-    bool grown;                 /* a queued commit waits for SPAN_REVISION_GROWTH */
     uint64_t paused_ns;         /* after a failure it is left alone until then */
     bool failed;                /* a feed has ended with an error */
     const struct mk_exec *sent; /* the command in flight that has something of it, or NULL */
@@ -120,9 +118,8 @@ struct span_cursor span_source_cursor(const struct span_source *src, unsigned su
 
 /* carry_driver.c */
 enum span_crossing {
-    SPAN_CROSSING_NONE,     /* the bond's deployment can be read */
-    SPAN_CROSSING_WAITS,    /* for the members' answers, or for src->command */
-    SPAN_CROSSING_OUTDATED, /* for SPAN_REVISION_RUNS */
+    SPAN_CROSSING_NONE,  /* the bond's deployment can be read */
+    SPAN_CROSSING_WAITS, /* for the members' answers, or for src->command */
 };
 /** Compares the state with src->deployment, which is the bond's, and sets src->command. */
 enum span_crossing span_source_cross(struct span_source *src);

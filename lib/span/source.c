@@ -78,22 +78,6 @@ static bool source_is_full(const struct span_source *src)
     return src->queued >= QUEUE_COMMITS_MAX || src->queued_bytes >= QUEUE_BYTES_MAX;
 }
 
-static bool source_needs_growth(const struct span_source *src, const struct span_waiting *w)
-{
-    const struct span *s = src->driver->span;
-    const struct mk_surface_spec *spec = source_cited(src)[w->surface].spec;
-
-    if (s->rules.needs_growth == NULL || span_revision(s) >= SPAN_REVISION_GROWTH)
-        return false;
-    if (w->burst == NULL)
-        return s->rules.needs_growth(s->inner, s, spec, w->exhibit.payload);
-    for (size_t i = 0; i < w->burst->n; i++) {
-        if (s->rules.needs_growth(s->inner, s, spec, w->burst->v[i].payload))
-            return true;
-    }
-    return false;
-}
-
 static void source_enqueue(struct span_feed *f, const struct mk_exhibit *e)
 {
     struct span_waiting *w = mk_alloc(sizeof *w);
@@ -103,8 +87,6 @@ static void source_enqueue(struct span_feed *f, const struct mk_exhibit *e)
     source_append(f, w, e->index);
     if (mk_decode(&w->exhibit, &mk_exhibit_type, copy, &w->arena, NULL) != 0)
         source_drop(f->source, w);
-    else
-        f->source->grown |= source_needs_growth(f->source, w);
 }
 
 /* Queues the commits from `first` on, until the queue is full. */
@@ -195,12 +177,10 @@ static bool source_wants_exhibits(const struct span_feed *f, const struct mk_bur
     const uint64_t end = b->first + b->n;
     struct mk_exhibit e;
 
-    if (end - first > (src->runs ? MK_EVIDENCE_MAX : MK_EVIDENCE_LINKS_MAX + 1))
+    if (end - first > MK_EVIDENCE_MAX)
         return false;
     for (uint64_t i = first; i < end; i++) {
-        if (!span_burst_exhibit(b, &e, i, &source_cited(src)[f - src->feeds]) &&
-            (src->runs || b->v[i - b->first].omitted ||
-             (e.payload.n > MK_EVIDENCE_PAYLOAD_MAX && !source_wants_recent_only(src))))
+        if (!span_burst_exhibit(b, &e, i, &source_cited(src)[f - src->feeds]))
             return false;
     }
     return true;
@@ -220,7 +200,6 @@ static void source_enqueue_burst(struct span_feed *f, struct mk_burst *b)
     *w = (struct span_waiting){.size = b->bytes, .exhibit = b->shared, .burst = b};
     w->exhibit.index = span_burst_next(b, first);
     source_append(f, w, b->first + b->n - 1);
-    f->source->grown |= source_needs_growth(f->source, w);
 }
 
 static void source_burst(struct coa_follower *follower, struct mk_burst *b)
@@ -356,8 +335,7 @@ static void source_notice_handover(struct span_source *src)
 
     if (!src->handed_over)
         src->handed_ns = mk_now(src->driver->loop);
-    src->handed_over = span_revision(src->driver->span) >= 2 &&
-                       mk_bond_handed_over(src->bond, &h.record, &h.chain, &arena) &&
+    src->handed_over = mk_bond_handed_over(src->bond, &h.record, &h.chain, &arena) &&
                        span_source_may_enrol(src, &h.record);
     mk_arena_done(&arena);
 }
@@ -366,7 +344,7 @@ static void source_notice_handover(struct span_source *src)
 static bool source_finishes_deployment(const struct span_source *src,
                                        const struct mk_bond_status *bond)
 {
-    return src->runs && src->queued > 0 && !mk_id_eq(&bond->deployment, &src->deployment) &&
+    return src->queued > 0 && !mk_id_eq(&bond->deployment, &src->deployment) &&
            mk_id_eq(&source_seat(src)->record.deployment, &src->deployment);
 }
 
@@ -384,9 +362,6 @@ static void source_notice_carry(struct span_source *src)
         src->crossing_ns = mk_now(src->driver->loop);
     src->crossing = true;
     source_close_feeds(src);
-    if (crossing == SPAN_CROSSING_OUTDATED)
-        source_note(src, "it has carried its state to a new deployment, which waits until every "
-                         "member of this committee is upgraded and running");
 }
 
 static void source_follow(struct span_source *src)
@@ -463,35 +438,9 @@ static bool source_has_gone_back(const struct span_source *src)
 static void source_check_queue(struct span_source *src)
 {
     const struct span_waiting *w = span_source_next(src, NULL);
-    const bool runs = span_revision(src->driver->span) >= SPAN_REVISION_RUNS;
 
-    if (runs != src->runs) {
-        src->runs = runs;
+    if (w != NULL && w->burst != NULL && w->burst->v[w->exhibit.index - w->burst->first].omitted)
         source_close_feeds(src);
-    } else if (w == NULL || w->burst == NULL) {
-        return;
-    } else if (runs ? w->burst->v[w->exhibit.index - w->burst->first].omitted
-                    : span_source_cursor(src, w->surface).index > w->after) {
-        source_close_feeds(src);
-    } else if (!runs) {
-        source_note(src, "a long backlog or a large item waits until every member of this "
-                         "committee is upgraded and running");
-    }
-}
-
-static void source_check_growth(struct span_source *src)
-{
-    const struct span_waiting *w = NULL;
-
-    if (!src->grown)
-        return;
-    do
-        w = span_source_next(src, w);
-    while (w != NULL && !source_needs_growth(src, w));
-    src->grown = w != NULL;
-    if (src->grown)
-        source_note(src, "its values have gained fields or variants, which wait until every "
-                         "member of this committee is upgraded and running");
 }
 
 void span_source_sync(struct span_source *src)
@@ -508,7 +457,6 @@ void span_source_sync(struct span_source *src)
         source_close_feeds(src);
     source_drop_observed(src);
     source_check_queue(src);
-    source_check_growth(src);
     if (src->bond == NULL && mk_now(src->driver->loop) >= src->paused_ns)
         source_bind(src);
     if (src->bond != NULL)

@@ -269,10 +269,6 @@ struct span_rules {
      * lists nobody in a role that was added, so the operator enrols its members, even if `enrol` is
      * fixed. */
     uint16_t since[SPAN_ROLES][SPAN_CITED_MAX];
-    /** Would key() drop this commit now, for something that its source has added? The driver then
-     * waits for SPAN_REVISION_GROWTH. May be NULL. */
-    bool (*needs_growth)(const struct mk_machine *m, const struct span *s,
-                         const struct mk_surface_spec *spec, struct mk_bytes payload);
     /** As `holds`. If key() or missed() makes this true, that call has changed nothing else, and
      * its commit or gap is offered again afterwards. May be NULL. */
     bool (*defers)(const struct mk_machine *m, const struct mk_id *stable_id);

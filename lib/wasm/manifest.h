@@ -9,9 +9,9 @@
 #define WASM_MANIFEST_MAX (512u << 10)
 
 /* The `abi` of a module that promises a fixed limit: as WASM_ABI_VERSION, but reading entries earns
- * no fuel. Release 0.5.0 would not keep that promise, and refuses such a module. */
+ * no fuel. */
 #define WASM_ABI_FIXED_FUEL 2u
-/* Added to either if the module closes a surface, which release 0.6.0 would serve. */
+/* Added to either if the module closes a surface. */
 #define WASM_ABI_CLOSES 2u
 #define WASM_ABI_NEWEST (WASM_ABI_FIXED_FUEL + WASM_ABI_CLOSES)
 

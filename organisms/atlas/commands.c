@@ -245,7 +245,7 @@ static void command_close(struct maps *m)
     *m = (struct maps){0};
 }
 
-/** How long to wait for a surface that an older committee lacks. */
+/** How long to wait for a surface that only adds to the cards. */
 static uint32_t command_patience_ms(struct coa_tool *t, struct mk_bond *bond)
 {
     return (uint32_t)mk_min(mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS),
@@ -261,7 +261,8 @@ static struct atlas_opt_earlier_card command_earlier(struct coa_tool *t, struct 
     return earlier;
 }
 
-/* An older committee refuses a lookup at once, while a follower would wait for the revision. */
+/* A retired committee may lack the map. It refuses a lookup at once, while a follower would wait.
+ */
 static void command_copy_earlier(struct coa_tool *t, struct mk_bond *bond, struct maps *io)
 {
     struct atlas_opt_earlier_card unused;

@@ -230,7 +230,7 @@ static void observed_looked(void *arg)
     const struct coa_sighting *s, *last = NULL;
     struct mk_arena a = {0};
 
-    if (!mk_host_founded(o->host) || o->machine->revision == 0)
+    if (!mk_host_founded(o->host))
         return;
     if (o->machine->revision >= ATLAS_REVISION_APPOINT)
         observed_send_appointment(o);

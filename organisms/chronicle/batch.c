@@ -76,10 +76,6 @@ int chronicle_append_batch_wait(struct mk_bond *b, uint64_t *ret_seq,
         return rv;
     command = chronicle_batch_command(items, n, 0, module, key);
     rv = coa_typed_execute(b, call, timeout_ms, why);
-    if (rv == MK_EREFUSED && mk_fault_is(why, MK_RULE_COMMAND))
-        return mk_fault(why, rv,
-                        MK_RULE_COMMAND ": this Chronicle takes batches once every member is "
-                                        "upgraded; until then append entries one by one");
     if (rv != MK_EREFUSED || !mk_fault_is(why, CHRONICLE_RULE_REPLAY))
         return rv;
     rv = chronicle_size_wait(b, &size, timeout_ms, &a, why);

@@ -71,12 +71,12 @@ struct compute_renter_options {
 struct compute_renter *compute_renter_open(const struct compute_client *c,
                                            const struct compute_ask *ask,
                                            const struct compute_renter_options *o);
-/** Sets the needs (copied) of its later requests; at first they are only avoid_unserved. A module
- * at revision 0 takes none: the request then fails if they are required, and else goes without
- * them. MK_EMALFORMED, MK_ELIMIT: they do not fit their type. */
+/** Sets the needs (copied) of its later requests; at first they are only avoid_unserved. If they
+ * are required, no member can pass the request on without them. MK_EMALFORMED, MK_ELIMIT: they do
+ * not fit their type. */
 int compute_renter_need(struct compute_renter *r, const struct compute_needs *needs, bool required,
                         struct mk_fault *reterr);
-/** The same for their highest price and their rail, which need revision 2. At first there are none.
+/** The same for their highest price and their rail. At first there are none.
  */
 int compute_renter_limit(struct compute_renter *r, const struct compute_limits *limits,
                          bool required, struct mk_fault *reterr);

@@ -32,7 +32,7 @@ struct compute_renter {
     struct compute_limits limits, sent_limits;
     struct mk_arena arena; /* of those */
     bool needs_required, limits_required;
-    enum compute_command_tag kind; /* of Submit: the newest that the module has not refused */
+    enum compute_command_tag kind; /* of Submit */
     struct mk_buf withdrawal;      /* signed, until it is sent */
     bool closed;                   /* it frees itself once it has left */
     struct mk_id id;               /* of the present request */
@@ -91,15 +91,13 @@ static void renter_grants_ended(struct mk_map *m, int status, const struct mk_fa
 
 static void renter_send(struct compute_renter *r)
 {
-    struct compute_command command = {compute_command_Submit, .u.submit = r->submit};
+    struct compute_command command = {compute_command_SubmitNeeds,
+                                      .u.submit_needs = {r->submit, r->sent_needs}};
 
     if (r->kind == compute_command_SubmitLimits)
         command =
             (struct compute_command){compute_command_SubmitLimits,
                                      .u.submit_limits = {r->submit, r->sent_needs, r->sent_limits}};
-    else if (r->kind == compute_command_SubmitNeeds)
-        command = (struct compute_command){compute_command_SubmitNeeds,
-                                           .u.submit_needs = {r->submit, r->sent_needs}};
     compute_call_send(&r->call, &r->client, &command);
 }
 
@@ -190,35 +188,11 @@ static bool renter_runs_out(const struct compute_renter *r, const struct compute
            compute_now(&r->client, report) + (lead < half ? lead : half) >= g->valid_to;
 }
 
-/* A module at an earlier revision cannot decode what was added later. */
-static bool renter_is_unknown_command(int status, const struct mk_fault *fault)
-{
-    return status == MK_EREFUSED && mk_fault_is(fault, MK_RULE_COMMAND);
-}
-
-static void renter_try_older_kind(struct compute_renter *r)
-{
-    const bool limited = r->kind == compute_command_SubmitLimits;
-
-    r->kind = limited ? compute_command_SubmitNeeds : compute_command_Submit;
-    r->sent_limits = (struct compute_limits){0};
-    if (limited ? r->limits_required : r->needs_required)
-        renter_settle(r, mk_fault(&r->fault, MK_EREFUSED,
-                                  "%s: this module takes none until all its members are upgraded",
-                                  limited ? "limits" : "needs"));
-    else
-        renter_send(r);
-}
-
 static void renter_answered(struct compute_call *call, int status,
                             const struct compute_report *report, const struct mk_fault *fault)
 {
     struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
 
-    if (r->kind != compute_command_Submit && renter_is_unknown_command(status, fault)) {
-        renter_try_older_kind(r);
-        return;
-    }
     if (status != 0)
         r->fault = *fault;
     if (status == MK_EREFUSED || status == MK_ERETIRED || status == MK_EMALFORMED)
@@ -343,10 +317,7 @@ static void renter_left(struct compute_call *call, int status, const struct comp
     struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
 
     (void)report;
-    r->status = mk_fault(&r->fault, status, "%s",
-                         renter_is_unknown_command(status, fault)
-                             ? "this module takes no Withdraw until all its members are upgraded"
-                             : fault->text);
+    r->status = mk_fault(&r->fault, status, "%s", fault->text);
     if (r->withdrawal.n > 0 && status == MK_EREFUSED)
         r->status = 0; /* nothing is open */
     else if (r->withdrawal.n > 0 && status != MK_ECANCELED)

@@ -97,7 +97,6 @@ int compute_transfer_send_unique(struct compute_payer *p, struct compute_transfe
     if (rv != 0 || mk_id_is_zero(&paid.grant) || evm_address_eq(&paid.payee, io_payee))
         return rv;
     *io_payee = paid.payee;
-    /* The Python wallet of releases up to 0.6.0 reads this text. */
     return mk_fault(&p->fault, MK_EREFUSED,
                     "this was already paid to 0x%s (settlement %s); if that stays unclaimed for "
                     "seven days, `compute refund` returns it",

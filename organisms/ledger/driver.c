@@ -71,8 +71,7 @@ static void driver_step(struct mk_timer *t)
     struct ledger_driver *d = mk_container_of(t, struct ledger_driver, timer);
     const struct ledger_open *o = coa_table_oldest(&d->machine->open);
 
-    if (d->sending || d->retired || !mk_host_founded(d->host) ||
-        d->machine->base.machine.revision == 0)
+    if (d->sending || d->retired || !mk_host_founded(d->host))
         return;
     while (o != NULL && (o->signers & d->signer) != 0)
         o = coa_table_newer(o);

@@ -46,12 +46,6 @@ static int command_execute(struct coa_tool *t, struct mk_bond *bond, struct mk_o
     return rv;
 }
 
-/* Does the market lack that command, because it has not reached revision 1? */
-static bool command_unknown(int rv, const struct mk_fault *fault)
-{
-    return rv == MK_EREFUSED && mk_fault_is(fault, MK_RULE_COMMAND);
-}
-
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct market_command *c)
 {
     struct market_result result;
@@ -59,10 +53,6 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct m
     struct mk_fault fault;
     int rv = command_execute(t, bond, &outcome, c, &fault);
 
-    if (c->tag == market_command_PostFor && command_unknown(rv, &fault))
-        rv = command_execute(
-            t, bond, &outcome,
-            &(struct market_command){market_command_Post, .u.post = c->u.post_for.post}, &fault);
     if (rv == 0)
         rv = mk_decode(&result, &market_result_type, outcome.answer, NULL, &fault);
     if (rv == 0)
@@ -185,9 +175,6 @@ static int command_withdraw(struct coa_tool *t)
             rv = mk_decode(&n, &mk_u64_type, outcome.answer, NULL, &fault);
         result.withdrawn += n;
     } while (rv == 0 && n == MARKET_WITHDRAWALS_MAX);
-    if (command_unknown(rv, &fault))
-        return coa_tool_error(t, rv,
-                              "this market cannot withdraw lots yet; upgrade all its members");
     if (rv == 0)
         coa_tool_say(t, &market_withdrawn_type, &result);
     return coa_tool_fail(t, rv, &fault);

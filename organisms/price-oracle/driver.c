@@ -66,8 +66,7 @@ static void driver_send(struct price_oracle_member *m, struct price_oracle_slot 
 
 /* --- rounds --- */
 
-/* The machine would compute the same from these quotes, but its log would then hold them. Revision
- * 1 begins right after the founding, and until then no round is committed. */
+/* The machine would compute the same from these quotes, but its log would then hold them. */
 static void driver_publish(struct price_oracle_member *m, struct price_oracle_slot *slot,
                            const struct price_oracle_observation *o)
 {
@@ -76,8 +75,6 @@ static void driver_publish(struct price_oracle_member *m, struct price_oracle_sl
     struct price_oracle_price prices[PRICE_ORACLE_PAIRS_MAX];
     size_t n = 0, first_source = 0;
 
-    if (m->machine->machine.revision < 1)
-        return;
     for (size_t i = 0; i < o->quotes.n; i++)
         values[o->quotes.v[i].source] = o->quotes.v[i].price;
     for (size_t i = 0; i < pairs->n; first_source += pairs->v[i++].sources.n) {

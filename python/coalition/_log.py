@@ -1,4 +1,4 @@
-"""Warnings about calls that succeed in programs of earlier releases too."""
+"""Warnings about calls that succeed."""
 from __future__ import annotations
 
 import functools
@@ -7,5 +7,5 @@ import logging
 
 @functools.lru_cache(maxsize=None)
 def warn_once(warning: str) -> None:
-    """Not by warnings.warn(), which would end a program of an earlier release that runs with `-W error`."""
+    """Not by warnings.warn(), which would end a program that runs with `-W error`."""
     logging.getLogger('coalition').warning('warning: %s', warning)

@@ -141,11 +141,7 @@ class Board:
     def _copy(self, name: str) -> Any:
         """The certified copy of a map, with all that happened before this call."""
         heads = ask(self.bond, _QUERY.encode('Heads'), _HEADS, self.timeout)
-        if heads['revision'] == 0:
-            raise fail(REFUSED, 'the board has cards once every member of its committee is upgraded')
         if name not in heads:
-            if heads['revision'] < 3:
-                raise fail(REFUSED, 'the board has histories once every member of its committee is upgraded')
             heads = ask(self.bond, _QUERY.encode('HeadsV3'), _HEADS_V3, self.timeout)
         if name not in heads:
             heads = ask(self.bond, _QUERY.encode('HeadsV5'), _HEADS_V5, self.timeout)

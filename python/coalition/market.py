@@ -93,15 +93,7 @@ class Market:
             raise fail(REFUSED, f'closes: it must lie within 30 days after now, which is {_date(now)}')
         lot = {'nonce': secrets.randbits(64) if nonce is None else nonce, 'reverse': reverse,
                'units': units, 'reserve': reserve, 'closes': closes, 'about': id_of(about)}
-        return poll(self.bond, lambda: self._try_post(lot, for_ms), self.timeout, 'the market has no time')
-
-    def _try_post(self, lot: dict[str, Any], for_ms: int) -> Optional[str]:
-        try:
-            return self._send_if_due('PostFor', {'post': lot, 'for_ms': for_ms})
-        except Refused as e:
-            if e.rule != 'command':
-                raise
-        return self._send_if_due('Post', lot)  # a member of the market is not upgraded yet
+        return poll(self.bond, lambda: self._send_if_due('PostFor', {'post': lot, 'for_ms': for_ms}), self.timeout, 'the market has no time')
 
     @checked
     def withdraw(self, lot: str) -> None:
@@ -127,7 +119,7 @@ class Market:
     def _listing(self, lot: str) -> Optional[dict[str, Any]]:
         try:
             return self.lot(lot)
-        except MosaikError:  # a member that is not upgraded yet lacks the map, and `rounds` may do
+        except MosaikError:  # a retired market may lack the map, and `rounds` may do
             return None
 
     @checked

@@ -11,8 +11,7 @@
 
 #include <internal/reopen.h>
 
-/* The note of MK_PROPOSAL_READY begins with one of these. Nodes of release 0.6.0 read them, so they
- * must not change. */
+/* The note of MK_PROPOSAL_READY begins with one of these. */
 #define UPGRADE_NOTE_READY "this node is ready"
 #define UPGRADE_NOTE_APPROVED "this node has approved it"
 

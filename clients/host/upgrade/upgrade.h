@@ -17,7 +17,7 @@
 /* --- the proposal (upgrade_kind.c) ------------------------------------------------------------ */
 
 #define UPGRADE_DAYS 30u /* until a proposal expires */
-/** Begins the note of MK_PROPOSAL_LACKS_MODULE. Commands of release 0.6.0 read it. */
+/** Begins the note of MK_PROPOSAL_LACKS_MODULE. */
 #define UPGRADE_NOTE_LACKS "the module has not arrived: "
 
 #define UPGRADE_TERMS_TABLE(F, S)                   \

@@ -45,7 +45,7 @@ static void census_count(const struct signer_session *s, struct signer_census *i
         census_count_legacy(s, io, web_read_hex(&j, driver, "legacy"));
         break;
     }
-    /* A member of an older release lacks some fields, which count as 0. */
+    /* A field that a member omits counts as 0. */
     (void)web_reader_close(&j, NULL);
 }
 

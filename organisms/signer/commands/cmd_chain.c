@@ -54,11 +54,11 @@ static int chain_begin(struct coa_tool *t, struct signer_session **ret,
         status = signer_session_need_operator(*ret);
     while (status == 0 && (status = signer_session_await(*ret, NULL, "the committee")) == 0) {
         status = coa_tool_fail(t, chain_ask(*ret, ret_view, &fault), &fault);
-        if (status != 0 || !to_order || (ret_view->revision > 0 && (*ret)->view.time_ms > 0))
+        if (status != 0 || !to_order || (*ret)->view.time_ms > 0)
             break;
         if (!signer_session_again(*ret))
             return coa_tool_error(t, MK_EREFUSED,
-                                  "%s works by revision 0; upgrade and link every member first",
+                                  "%s has no time yet; start its members, and try again",
                                   (*ret)->path);
     }
     return status;

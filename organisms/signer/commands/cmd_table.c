@@ -19,8 +19,7 @@ int signer_session_need_table(struct signer_session *s)
     if (s->key.type != SIGNER_ETH2)
         return coa_tool_error(s->tool, MK_EINVALID,
                               "%s: only a signer of eth2-validator.v1 holds several keys", s->path);
-    return signer_session_await(s, table_is_there,
-                                "shares, and for revision 1, which needs every member upgraded");
+    return signer_session_await(s, table_is_there, "shares");
 }
 
 /* --- the keys --------------------------------------------------------------------------------- */

@@ -34,14 +34,9 @@ static void exchange_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes i
     struct signer_driver *d = mk_consumer_owner(c);
     struct signer_leaf_partial p;
     struct mk_arena arena = {0};
-    int rv = mk_decode(&p, &signer_leaf_partial_type, item, &arena, NULL);
 
     (void)seq;
-    if (rv != 0) {
-        p = (struct signer_leaf_partial){0};
-        rv = mk_decode(&p.partial, &signer_partial_type, item, NULL, NULL);
-    }
-    if (rv == 0) {
+    if (mk_decode(&p, &signer_leaf_partial_type, item, &arena, NULL) == 0) {
         exchange_keep(d, mk_consumer_producer(c), &p);
         signer_wake(d);
     }
@@ -59,10 +54,7 @@ void signer_exchange_flush(struct signer_driver *d)
     for (size_t i = 0; i < x->n_unsent; i++) {
         struct signer_leaf_partial p = {x->unsent[i], paths[i], x->commitments[i]};
 
-        if (d->m->base.machine.revision > 0)
-            mk_producer_send_datum(x->producer, &signer_leaf_partial_type, &p);
-        else
-            mk_producer_send_datum(x->producer, &signer_partial_type, &p.partial);
+        mk_producer_send_datum(x->producer, &signer_leaf_partial_type, &p);
         exchange_keep(d, mk_host_peer(d->host), &p);
     }
     x->n_unsent = 0;
@@ -76,7 +68,7 @@ void signer_exchange_send(struct signer_driver *d, const struct signer_partial *
 
     x->commitments[x->n_unsent] = commitment;
     x->unsent[x->n_unsent++] = *p;
-    if (x->n_unsent == SIGNER_LEAVES_MAX || d->m->base.machine.revision == 0)
+    if (x->n_unsent == SIGNER_LEAVES_MAX)
         signer_exchange_flush(d);
 }
 

@@ -107,15 +107,14 @@ static bool offer_assess(struct signer_driver *d, struct signer_judge *ret,
     return unlinked[0] == '\0' && (e == NULL || e->state != MK_EVIDENCE_PENDING);
 }
 
-/* From revision 1 the quote goes with the word, for outsiders to judge again. */
+/* The quote goes with the word, for outsiders to judge again. */
 static struct signer_word offer_word(struct signer_driver *d, const struct mk_peer *peer,
                                      struct signer_judge judged)
 {
     struct signer_attest attest = {judged.level, judged.until_ms, {*peer}};
     struct mk_link_quote link;
 
-    if (d->m->base.machine.revision == 0 || !mk_host_link_quote(d->host, &link, peer) ||
-        link.quote.n > signer_quote_type.limit)
+    if (!mk_host_link_quote(d->host, &link, peer) || link.quote.n > signer_quote_type.limit)
         return (struct signer_word){signer_word_Judge, .u.judge = judged};
     attest.shown.quote = link.quote;
     memcpy(attest.shown.nonce.b, link.nonce, sizeof link.nonce);
@@ -158,7 +157,7 @@ void signer_offer_vouch(struct signer_driver *d)
     if (!signer_is_due(d, d->vouch_ms))
         return;
     d->vouch_ms = d->now_ms + OFFER_LOOK_MS;
-    if (d->offer.revised_ms == 0 && d->m->base.machine.revision > 0)
+    if (d->offer.revised_ms == 0)
         d->offer.revised_ms = d->now_ms;
     for (size_t i = 0; i < roster.n; i++)
         offer_vouch_for(d, &roster.v[i]);

@@ -128,8 +128,6 @@ const char *signer_member_judge(struct signer_driver *d, struct signer_guard *ow
         return "allow: the members' settings do not allow a deposit";
     context.now_ms = d->now_ms;
     context.freed = v->freed.some ? &v->freed.v : NULL;
-    if (d->m->base.machine.revision == 0) /* no order can add a fork yet */
-        context.chain = NULL;
     if (context.freed != NULL)
         signer_guard_lower(own, context.freed, signer_chain_horizon(context.chain, d->now_ms));
     signer_guard_raise(own, &v->imported.highest);
@@ -249,8 +247,6 @@ static void task_advance(struct signer_driver *d, struct task *t, const struct s
     if (t->state == TASK_APPROVED && t->guard_version <= d->guard_durable &&
         mk_host_sealed(d->host, &t->sighting, MK_ID_BYTES(&t->binding)))
         task_sign(d, t);
-    if (d->leads && d->m->base.machine.revision == 0)
-        task_signing(d, t, job); /* no partial will state R, so it uses the wait for them */
 }
 
 /* --- following the jobs ----------------------------------------------------------------------- */

@@ -118,7 +118,7 @@ static int sending_open(struct sending *s)
         if (left_until(deadline) <= SENDING_REOPEN_MS)
             return complain_because(STATUS_CHECK, MK_CAUSE_UNSUPPORTED,
                                     "the committee cannot apply rows in order yet, so none was "
-                                    "sent; upgrade every member beyond 0.6.0, and start them all");
+                                    "sent; start all of its members");
         agent_pause(a, SENDING_REOPEN_MS);
     }
     s->record->first = s->record->settled;

@@ -100,7 +100,7 @@ int proof_file_write(const char *path, struct mk_bytes proof, struct mk_arena *a
     return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
 
-/* Members of 0.5.0 and read replicas give no chain that leads a verifier there. */
+/* Read replicas give no chain that leads a verifier there. */
 void proof_file_warn_if_outdated(const struct mk_reference *file, const struct mk_proof *p)
 {
     const struct mk_id *proven = &p->certificate.head.deployment;

@@ -81,7 +81,8 @@ int pythons_compare(struct checker_pythons *p, struct checker *c);
 void pythons_done(struct checker_pythons *p);
 
 /* defaults.c */
-/** Verifies the defaults of the service's calls, and warns of what older clients send. A status. */
+/** Verifies the defaults of the service's calls, and warns of what clients without them send. A
+ * status. */
 [[nodiscard]] int defaults_check(const struct coa_service *s);
 
 #endif

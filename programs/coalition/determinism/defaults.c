@@ -47,7 +47,7 @@ int defaults_check(const struct coa_service *s)
     if (status == STATUS_DONE && zeroed.n > 0)
         complain(
             STATUS_DONE,
-            "warning: a client or a handshake of release 0.6.0 or earlier knows no defaults. "
+            "warning: a handshake that was published without the defaults does not know them. "
             "If these fields are omitted there, the rule gets false, none or an empty list: %s",
             mk_buf_text(&zeroed));
     mk_buf_done(&zeroed);

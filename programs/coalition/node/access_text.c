@@ -34,9 +34,8 @@ static int access_describe(const struct proposal_site *s, struct mk_buf *out,
         if (c.next_operator.some)
             mk_buf_put_str(
                 out, "The present operator is not asked, and loses its rights. Check the new key "
-                     "with its\nholder. An Atlas whose hosts are all upgraded removes the old "
-                     "key's card, and\nwaits for one by the new key. Afterwards no host can go "
-                     "back to release 0.5.0.\n");
+                     "with its\nholder. An Atlas removes the old "
+                     "key's card, and\nwaits for one by the new key.\n");
         mk_buf_put_str(out, "This is one log entry. No id changes, and nothing pauses.\n");
     }
     mk_arena_done(&arena);

@@ -97,11 +97,6 @@ static int resume_check_members(struct resuming *r, const struct health *h,
         const struct mk_reported_link *link = mk_component_link(own, &h->verdict.members[i].peer);
         const bool is_linked = link != NULL && link->is_linked && link->protocol > 0;
 
-        if (is_linked && link->protocol < MK_PROTOCOL_RECOVERY)
-            return mk_fault(reterr, MK_ENOTSUP,
-                            "%s runs release 0.6.0 or earlier, which knows no such proposal; "
-                            "upgrade it, or sign by hand as in " RESUME_MANUAL,
-                            resume_name(r, h, i));
         if (m->component == NULL)
             return mk_fault(reterr, MK_EUNREACHABLE,
                             "%s does not answer, and may still have its data; every host must run "

@@ -58,8 +58,6 @@ static int survey_read(struct join_survey *s, struct join_committee *c, const st
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         survey_note_member(s, m);
         coa_relays_hear(&s->relays, m->status, &s->arena);
-        c->outdated |= m->component != NULL && json_object_get(m->node, "through") == NULL &&
-                       !m->status->knows_proposals;
     }
     return 0;
 }
@@ -280,10 +278,6 @@ static int survey_check_chosen(const struct join_committee *c, const struct join
     if (!c->has_leader)
         complain(STATUS_DONE,
                  "warning: %s has no leader, and cannot change its members until a majority runs",
-                 c->name);
-    if (c->outdated)
-        complain(STATUS_DONE,
-                 "warning: a member of %s runs an older release, whose owner must upgrade to agree",
                  c->name);
     return 0;
 }

@@ -19,7 +19,6 @@ struct join_committee {
     struct component component;
     const char *name; /* as in `host configure --join` */
     bool answered, retired, has_leader;
-    bool outdated; /* a member's release has no proposals */
     uint64_t epoch;
     struct mk_trust trust;
     struct mk_peers roster;

@@ -351,7 +351,7 @@ static int tickets_ask_hosts(const struct tickets_input *in, const struct issuer
         door_proxy_and_roots_recall(loop, m.folder, NULL);
         rv = membership_query_wait(&call, &m, NULL, &q, in->revoke.timeout_ms / 2);
         *reterr = call.fault;
-        /* A sole signer may be stopped, run release 0.3.0, or not belong to a society. */
+        /* A sole signer may be stopped, or not belong to a society. */
         if (call.issuer.roster.epoch <= 1 &&
             (rv != MK_EREFUSED ||
              (m.state.name.n == 0 && mk_cause_of(rv, reterr) != MK_CAUSE_INVALID)))

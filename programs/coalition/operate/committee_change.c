@@ -96,8 +96,6 @@ static int committee_next_roster(struct committee_input *in, const struct compon
         return status;
     *ret = (struct mk_roster){present.deployment, present.epoch + 1, id};
     status = roster_change_apply(&change, &ret->peers, peers, &present);
-    if (status == 0)
-        status = roster_change_check_unlisted(&change, c, v->component, &present);
     if (status == 0 && !in->cancel) {
         change.takes = in->takes = committee_next_rule(in, c, v, ret->peers.n);
         roster_change_warn(&change, v->component, ret);

@@ -2,7 +2,6 @@
 #include "owners.h"
 #include "prompt.h"
 
-#include <internal/levels.h>
 #include <internal/output.h>
 #include <mosaik/text.h>
 
@@ -49,16 +48,6 @@ void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next
     coa_prompt_warn(now, next, owners_print_warning, NULL);
 }
 
-/** A linked member whose release cannot raise the quorum, or NULL; lent. */
-static const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component)
-{
-    for (size_t i = 0; i < component->n_links; i++) {
-        if (component->links[i].is_linked && component->links[i].protocol < MK_PROTOCOL_RAISE)
-            return &component->links[i].peer;
-    }
-    return NULL;
-}
-
 const char *owners_missing_lines(struct mk_buf *out, const struct mk_component_status *component,
                                  const struct mk_reference *r)
 {
@@ -81,7 +70,7 @@ int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer pe
 
     *ret = (struct mk_roster){r->deployment, component->epoch, .peers = {peers, 0}};
     if (!component->roster_id.some)
-        return complain(STATUS_CHECK, "the member at %.*s does not report its roster; upgrade it",
+        return complain(STATUS_CHECK, "the member at %.*s does not report its roster",
                         (int)address.n, address.p);
     *ret_id = component->roster_id.v;
     for (; ret->peers.n < component->roster.n; ret->peers.n++)
@@ -101,23 +90,12 @@ int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer pe
 int owners_can_take(const struct mk_component_status *component, enum mk_trust_rule rule)
 {
     const struct mk_trust has = component->trust.in_files;
-    const struct mk_peer *older = owners_raise_blocker(component);
 
-    if (has.rule == MK_TRUST_MAJORITY && rule == MK_TRUST_TWO_THIRDS && older != NULL)
-        return complain(STATUS_CHECK,
-                        "member %.16s runs release 0.5.0 or earlier, which cannot raise the "
-                        "quorum; its owner must upgrade it first",
-                        MK_HEX(older));
     if (has.rule > rule)
         return complain(STATUS_CHECK,
                         "it has taken the trust with the quorum \"%s\" in epoch %llu, and that is "
                         "final",
                         mk_trust_name(&has), (unsigned long long)has.since);
-    if (component->protocol < MK_PROTOCOL_TRUST)
-        return complain(STATUS_CHECK,
-                        "the committee works at protocol %lld, and a trust needs %u; upgrade and "
-                        "start every member first",
-                        (long long)component->protocol, MK_PROTOCOL_TRUST);
     return 0;
 }
 

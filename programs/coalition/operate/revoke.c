@@ -87,7 +87,7 @@ struct members {
     /* By the last round of questions: */
     unsigned answered, having, damaged, silent;
     uint64_t newest; /* the version of the newest list that any has */
-    bool fresh;      /* that list is still spread; release 0.3.0 drops it after 24 hours */
+    bool fresh;      /* that list is still spread */
 };
 
 static int revoke_connect(struct members *m, const char *file)

@@ -3,7 +3,6 @@
 
 #include "agent.h"
 
-#include <internal/levels.h>
 #include <internal/libc.h>
 
 #include <stdlib.h>
@@ -44,35 +43,6 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
         return complain_of(mk_fault_for(&same, MK_EREFUSED, MK_CAUSE_SAME_ROSTER, SAME_ROSTER),
                            &same);
     *ret = (struct mk_peers){room, n};
-    return 0;
-}
-
-/* A linked member that cannot admit an unlisted peer; NULL: none. */
-static const struct mk_reported_link *
-change_older_member(const struct mk_component_status *component, const struct mk_roster *present)
-{
-    for (size_t i = 0; i < present->peers.n; i++) {
-        const struct mk_reported_link *m = mk_component_link(component, &present->peers.v[i]);
-
-        if (m != NULL && m->is_linked && m->protocol < MK_PROTOCOL_UNLISTED)
-            return m;
-    }
-    return NULL;
-}
-
-int roster_change_check_unlisted(const struct roster_change *x, const struct component *c,
-                                 const struct mk_component_status *component,
-                                 const struct mk_roster *present)
-{
-    const struct mk_reported_link *older = change_older_member(component, present);
-
-    for (size_t i = 0; older != NULL && i < x->add.n; i++)
-        if (agent_excludes(c, &x->add.v[i]) &&
-            !mk_peer_among(&x->add.v[i], present->peers.v, present->peers.n))
-            return complain(STATUS_CHECK,
-                            "the ACL does not list %.16s, so the committee needs protocol %u to "
-                            "add it; member %.16s runs an older release: upgrade it first",
-                            MK_HEX(&x->add.v[i]), MK_PROTOCOL_UNLISTED, MK_HEX(&older->peer));
     return 0;
 }
 

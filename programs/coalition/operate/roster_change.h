@@ -18,12 +18,6 @@ struct roster_change {
 /** The sorted peers of the next roster, lent from room. */
 int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
                         struct mk_peer room[2 * MK_ROSTER_MAX], const struct mk_roster *present);
-/** A leader of an older release would accept a peer that the ACL does not list, and then wait for
- * it in vain. */
-[[nodiscard]] int roster_change_check_unlisted(const struct roster_change *x,
-                                               const struct component *c,
-                                               const struct mk_component_status *component,
-                                               const struct mk_roster *present);
 /** Warns if the next roster tolerates fewer failed or Byzantine members than the present one. */
 void roster_change_warn(const struct roster_change *x, const struct mk_component_status *component,
                         const struct mk_roster *next);

@@ -43,7 +43,7 @@ static size_t conflict_reporters(const json_t *const *v, size_t n, const json_t 
     return reporters;
 }
 
-/* Earlier releases do not tell a fork from one member's two signatures. */
+/* A stored conflict may not say whether it is a fork, or one member's two signatures. */
 static bool conflict_may_be_fork(const json_t *component)
 {
     const json_t *all = json_object_get(component, "conflicts");
