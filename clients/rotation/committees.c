@@ -3,8 +3,8 @@
 #include "rotation/internal.h"
 #include "routes.h"
 
-#include <internal/levels.h>
 #include <internal/carry.h>
+#include <internal/levels.h>
 #include <internal/pause.h>
 #include <mosaik/handover.h>
 

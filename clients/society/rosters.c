@@ -19,7 +19,7 @@
 
 /* --- planning --------------------------------------------------------------------------------- */
 
-/* While the list is in the founder's files, the other hosts approve by legacy/consent.c. */
+/* While the list is in the founder's files, no other host can vote. */
 static bool rosters_wants(const struct society_node *s, const struct membership_record *x)
 {
     return x != NULL && x->host && x->peer.some && x->ended == membership_standing_Member &&
