@@ -126,8 +126,7 @@ void mk_revise_greet(struct mk_group *g, struct mk_member *m)
         v[msg.u.revisions.n++] =
             (struct mk_revise){mk_str_of(x->ops->name), mk_revise_offered(g, x)};
     }
-    if (mk_min(m->newest, mk_net_protocols(g->net).newest) >= MK_PROTOCOL_REVISIONS)
-        mk_member_send(m, &msg);
+    mk_member_send(m, &msg);
 }
 
 void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known)

@@ -74,16 +74,15 @@ static const struct inputs_route {
     enum mk_member_message_tag message;
     void (*filter)(struct mk_member *m, const struct mk_logged *e);
     bool filters_own; /* the leader's own inputs too */
-    uint16_t since;   /* the protocol that the leader must know */
 } inputs_routes[] = {
     {INPUTS_KIND(Advance), inputs_reading},
     {INPUTS_KIND(Admit), inputs_admission, .filters_own = true},
     {INPUTS_KIND(Ballot), inputs_ballot, .filters_own = true},
     {INPUTS_KIND(Propose), inputs_request},
-    {INPUTS_KIND(Check), inputs_request, .since = MK_PROTOCOL_CHECK},
+    {INPUTS_KIND(Check), inputs_request},
     {INPUTS_KIND(Retire), inputs_request},
     {INPUTS_KIND(Handover), inputs_request},
-    {INPUTS_KIND(Access), inputs_request, .since = MK_PROTOCOL_ACCESS},
+    {INPUTS_KIND(Access), inputs_request},
 };
 
 static const struct inputs_route *inputs_route_of(const struct mk_logged *e)
@@ -107,7 +106,7 @@ static bool inputs_forward(struct mk_group *g, const struct mk_logged *e)
     struct mk_member *leader = mk_member_leader(g);
     struct mk_member_message msg = {0};
 
-    if (route == NULL || leader == NULL || leader->newest < route->since)
+    if (route == NULL || leader == NULL)
         return false;
     msg.tag = route->message;
     memcpy(&msg.u, &e->u, mk_min(sizeof msg.u, sizeof e->u));

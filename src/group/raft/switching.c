@@ -68,7 +68,7 @@ static bool switching_all_vote(const struct mk_group *g)
         const struct mk_member *m = g->members.v[i];
 
         if (i != g->members.self && m->in_roster && !mk_reserved_is_vacant(m) &&
-            (!mk_member_is_live(m) || m->newest < MK_PROTOCOL_STATEMENTS))
+            !mk_member_is_live(m))
             return false;
     }
     return mk_voters_are_settled(g);
