@@ -123,8 +123,7 @@ export interface HistoryRecord {
   appliedMs: bigint;
   deployment: string;
   changes: PastChange[];
-  export interface Answer<V = Value> { value: V }
-/** Who vouches for the fields below: the committee, or the host. With `none` they are absent. */
+  /** Who vouches for the fields below: the committee, or the host. With `none` they are absent. */
   origin: 'certified' | 'trusted' | 'none';
   sender?: string;
   commandId?: string;
