@@ -135,8 +135,7 @@ static const char *carry_content_obstacle(struct rotation *r, const struct coa_c
         return CARRY_UNFIT;
     if (!same_sources)
         return "its `members` or `enrol` change, so the old state would not fit; leave both as "
-               "they "
-               "are written, and change what it observes with `coalition enrol` and `dismiss`";
+               "they are written, and change what it observes with `coalition enrol` and `dismiss`";
     return r->keeps >= ROTATION_KEEPS_CHANGED
                ? NULL
                : "only a proposal carries it to other settings; add --propose";

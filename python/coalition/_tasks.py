@@ -201,7 +201,7 @@ class Tasks:
         try:
             yield task
         except Exception as e:
-            if not task.finished :
+            if not task.finished:
                 with contextlib.suppress(MosaikError):
                     await task.fail(type(e).__name__)  # its message may hold a secret
             raise

@@ -34,7 +34,7 @@ def _encoded(payload: Union[bytes, str, dict[str, Any]]) -> bytes:
 class Chronicle(Part):
     """The Chronicle that a coalition file ships. The committee is bound when it is first needed.
 
-    source: an archive's folder or a URL to read instead of the committee. expect: the fingerprint
+    source: an archive's folder or a URL to read instead of the committee. expect: the pin
     that the file must have. deployment: the operator's record, if the file states no committee.
     timeout: seconds for each request.
     """

@@ -32,7 +32,7 @@ class Client(Part):
     Everybody sees when it joins and leaves, so open it early and keep it open.
 
     component: its role or name; None for zipnet's own file. key, tickets: as for Agent, where the
-    ACL asks for them. expect: the fingerprint that the file must have.
+    ACL asks for them. expect: the pin that the file must have.
     """
 
     @checked
