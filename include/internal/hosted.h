@@ -61,8 +61,6 @@ void mk_hosted_set_standby(struct mk_node *n, const struct mk_id *deployment,
 void mk_hosted_ignore_operator(struct mk_node *n, const struct mk_id *deployment);
 /** Is there a link to the peer that answers pings? */
 bool mk_network_reaches(struct mk_network *n, const struct mk_peer *peer);
-/** Is there a link to the peer, whose program lacks that protocol level? */
-bool mk_network_is_older(struct mk_network *n, const struct mk_peer *peer, unsigned level);
 
 struct mk_hosted_watch;
 /** Calls cb whenever that member may have applied something. NULL if the node has no such member.

@@ -43,10 +43,7 @@
 #define MK_PROTOCOL_ROOM 6u
 #define MK_PROTOCOL_ERASURE 6u
 #define MK_PROTOCOL_CARRY 6u
-#define MK_PROTOCOL_FILES 6u
-#define MK_PROTOCOL_UNLISTED 6u
 #define MK_PROTOCOL_RAISE 7u
-#define MK_PROTOCOL_MANDATE 7u
 #define MK_PROTOCOL_LOSSES 7u
 #define MK_PROTOCOL_CAPACITY 7u
 #define MK_PROTOCOL_ACCESS 7u
@@ -58,7 +55,6 @@
 #define MK_PROTOCOL_SERIES 8u   /* a writer can have its commands applied in order */
 #define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
 #define MK_PROTOCOL_CLOSED 8u   /* a revision can close a surface to readers */
-#define MK_PROTOCOL_RECOVERY 8u /* a node knows the proposal of a recovery */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 #define MK_PROTOCOL_INSISTING 9u
 

@@ -191,7 +191,7 @@ static unsigned find_leader(struct files_bed *b)
     unsigned i = 0;
 
     while (i < FILES_NODES && !(files_group(b, i) != NULL && mk_order_is_hub(files_group(b, i)) &&
-                                mk_group_level(files_group(b, i)) >= MK_PROTOCOL_FILES))
+                                mk_group_level(files_group(b, i)) >= MK_PROTOCOL_FLOOR))
         i++;
     return i;
 }

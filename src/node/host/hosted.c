@@ -213,13 +213,6 @@ bool mk_network_reaches(struct mk_network *n, const struct mk_peer *peer)
     return link != NULL && !mk_link_is_silent(link);
 }
 
-bool mk_network_is_older(struct mk_network *n, const struct mk_peer *peer, unsigned level)
-{
-    const struct mk_link *link = mk_net_link(n->net, peer);
-
-    return link != NULL && mk_link_protocols(link).newest < level;
-}
-
 struct mk_hosted_watch {
     struct mk_group_watch group;
     void (*cb)(void *arg);
