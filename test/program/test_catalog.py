@@ -152,7 +152,7 @@ def replaced_uses(text):
 
 def teaching_texts():
     """Every page, script and message, except those about upgrading, the units with their titles, and the benchmarks."""
-    exempt = {'CHANGELOG.md', 'docs/reference/compatibility.md', 'programs/coalition/past',
+    exempt = {'CHANGELOG.md', 'programs/coalition/past',
               'programs/coalition/cli/replaced.c', 'system', 'bench'}
     for folder, folders, files in os.walk(ROOT):
         here = Path(folder).relative_to(ROOT)
