@@ -235,8 +235,10 @@ int society_records_change(const struct membership *m, const struct membership_c
         rv = membership_decide(&list, &effect, c, &context, &list.arena, reterr);
     for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
         if (effect.changed.v[i].founder && !effect.changed.v[i].admin)
-            rv = mk_fault(reterr, MK_EREFUSED,
-                          "the founder cannot be removed until every host is upgraded");
+            rv =
+                mk_fault(reterr, MK_EREFUSED,
+                         "the founder cannot be removed until its host has put the list of members "
+                         "into the log; start the hosts, and try again");
     }
     for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
         struct membership_record x = effect.changed.v[i];

@@ -14,8 +14,7 @@ const struct mk_peer *coa_caller(struct coa_context *c)
     if (r->kind == ORGANISM_QUERY)
         organism_refuse(
             organism_run_of(c), MK_CAUSE_REFUSED,
-            "caller: unknown, because a member of an older release passed this query on; "
-            "its owner must upgrade it");
+            "caller: unknown, because a member passed this query on; ask another member");
     else
         coa_fail(c, "only a command or a query has a caller");
     return &nobody;

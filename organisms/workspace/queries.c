@@ -1,5 +1,5 @@
-/* queries.c - the workspace's queries. Released gateways upload and fetch by them, a chunk at a
- * time, and check the hash themselves. */
+/* queries.c - the workspace's queries. A gateway that fetches a file by them, a chunk at a time,
+ * checks the hash itself. */
 #include "workspace/state.h"
 
 static void queries_stored(const struct mk_surfaces *s, const struct workspace_copy *copy,

@@ -210,7 +210,7 @@ static int registrar_revoke(struct mk_issuer_signer *s, const struct mk_peer *be
     mk_signer_refresh_list(s);
     for (size_t i = 0; i < n; i++) {
         const struct mk_b16 entry = mk_revocation_of_bearer(&bearers[i]);
-        /* Verifiers of release 0.3.0 need each ticket listed, also those of a barred peer. */
+        /* A ticket's record counts as revoked only by its own entry, also if its peer is barred. */
         const int error = registrar_unrevoked(s, &entries, &bearers[i], reterr);
 
         unread = error != 0 ? error : unread;

@@ -119,7 +119,7 @@ struct cluster {
      * others write it elsewhere (cluster_snatch()) */
     uint64_t snatched;
     unsigned snatches;     /* each has a key of its own: histories of one key stay short */
-    unsigned old, foreign; /* bits: at their next boot of an older build, with another machine */
+    unsigned old, foreign; /* bits: at their next boot of the last release, with another machine */
     unsigned booting;      /* the member for which a machine is being made */
     struct mk_code code;   /* that the next member to boot says it runs */
     /* Not 0: members start as those of a release that began at this unix time. */

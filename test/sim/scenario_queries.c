@@ -322,7 +322,7 @@ static void test_the_sender_is_the_peer_of_the_link(void **state)
     cluster_free(c);
 }
 
-/* An older member names itself as the sender, and a liar names whom it likes. */
+/* A liar that forwards a query names whom it likes as the sender. */
 static void test_a_member_cannot_name_a_sender(void **state)
 {
     struct cluster *c = begin((struct cluster_options){.seed = 7323});

@@ -189,7 +189,7 @@ static void run_until(uint64_t ms)
     world_run(bed.c->w, ms - world_time(bed.c->w));
 }
 
-/* So the writer has the word of only two members, like a client of release 0.6.0. */
+/* So the writer has the word of only two members. */
 static void lose_members_2_and_3(void)
 {
     for (unsigned i = 2; i < 4; i++) {

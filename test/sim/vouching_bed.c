@@ -114,7 +114,7 @@ void bed_open(struct cluster_options o)
 {
     struct cluster *c;
 
-    world_use_simplex(true); /* unless an older member prevents it */
+    world_use_simplex(true);
     o.machine = bed_machine;
     o.applied = bed_applied;
     c = bed.c = cluster_new(&o);

@@ -19,7 +19,7 @@ struct old_mail_state {
     struct mk_buf file;
     uint64_t searched;   /* nothing up to this index concerns the agent */
     bool missed;         /* some of that could not be read */
-    bool has_no_archive; /* the hosts are not upgraded */
+    bool has_no_archive; /* its index cannot be followed */
 };
 
 static void old_mail_state_done(void *arg)

@@ -141,7 +141,7 @@ def rolling_upgrade(folder):
         new = Client(STOCK, bed.handshake('new'))
         trial = run(bed.script, 'check', 'upgrade', up.dir, '--json')
         assert json.loads(trial.stdout)['upgrades'][0]['grown'] == ['accounts', 'last_set', 'payments', 'Deposit', 'Show'], trial
-        assert 'adds fields or variants to accounts, last_set, payments, Deposit, Show' in trial.stderr and '0.4' in trial.stderr
+        assert 'adds fields or variants to accounts, last_set, payments, Deposit, Show' in trial.stderr and 'upgrade the readers' in trial.stderr
         bed.restart(bed.members('bank')[:2])
         before_the_revision(new, home)
         bed.agree('bank')

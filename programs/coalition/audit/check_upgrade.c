@@ -205,12 +205,12 @@ static void upgrade_warn_of_growth(const json_t *u)
         mk_buf_printf(&names, "%s%s", i > 0 ? ", " : "",
                       json_string_value(json_array_get(grown, i)));
     if (names.n > 0)
-        complain(STATUS_DONE,
-                 "warning: %s: revision %lld adds fields or variants to %s. Clients of release 0.4 "
-                 "cannot read values that use them, and a composite with a member of 0.4 waits at "
-                 "the first such commit; upgrade those first (docs/reference/revisions.md, \"Old "
-                 "clients\")",
-                 text_at(u, "component"), number_of(u, "revision"), mk_buf_text(&names));
+        complain(
+            STATUS_DONE,
+            "warning: %s: revision %lld adds fields or variants to %s. A client with the "
+            "earlier types does not see a new field, and cannot read a value with a new variant; "
+            "upgrade the readers first (docs/reference/revisions.md, \"Old clients\")",
+            text_at(u, "component"), number_of(u, "revision"), mk_buf_text(&names));
     mk_buf_done(&names);
 }
 
