@@ -16,7 +16,7 @@ from tap import play
 def gateway(up, name):
     home = Path(scratch, name)
     ask('agent', 'new', name, '-o', str(home))
-    (home / 'mandate.toml').write_text(MANDATE.replace('[spend]', 'update_task = "9/h"\n[spend]'))
+    (home / 'mandate.toml').write_text(MANDATE)
     return Door(up.file, '--home', str(home))
 
 

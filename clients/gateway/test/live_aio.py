@@ -34,7 +34,8 @@ def agent(bed, **options):
     return Agent(bed.file, timeout=PATIENCE, **options)
 
 
-def reads(bed):
+@asynchronous
+async def reads(bed):
     """streams and maps are followed, a wait can be cancelled, and refs are the door's"""
     async with agent(bed) as me:
         with raises(asyncio.TimeoutError, ''):

@@ -10,6 +10,7 @@ import tempfile
 
 from frame import write
 from live_bed import ask, checked, nodes, run
+from program import results
 from service_bed import Running
 from tap import PATIENCE, play, until
 
@@ -50,7 +51,7 @@ def caught(up):
     """check clearing names the lot (cheat 31), and replay the first false commit and who signed it"""
     record = sell(up, 2)
     ran = honest('check', 'clearing', write(up.dir, 'lots', checked('market', 'records', up.file, *WAIT)))
-    verdicts = [json.loads(line) for line in ran.stdout.splitlines()]
+    verdicts = results(ran.stdout)
     assert ran.returncode == 1 and [v['lot'] for v in verdicts if v['verdict'] != 'ok'] == [record['lot']], ran
     ask('market', 'settle', up.file, '--lot', record['lot'], '--with', record['cleared']['awards'][0]['peer'],
         '--key', up.seller, *WAIT)
