@@ -56,7 +56,7 @@ def single_points(wan, committee):
     """a committee is not healthy while two members are linked only through the third"""
     committee.lead('a')
     wan.cut('b', 'gateway')
-    until(lambda: f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out, 'a relayed link')
+    until(lambda: f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status', '--verbose').out, 'a relayed link')
     until(lambda: f'without {committee.peer["a"][:16]} too few' in committee.run('desk', 'committee').out, 'the verdict')
 
 
@@ -67,7 +67,7 @@ def spare_relay(wan, committee):
     committee.process['relay'] = wan.start('relay', PROGRAM, 'host', 'start', '--unsupervised', 'relay.toml')
     ran = committee.run('desk', 'committee', '--wait')
     assert ran.status == 0, ran
-    assert f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out
+    assert f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status', '--verbose').out
     committee.stop('relay')
 
 

@@ -63,7 +63,7 @@ def upgrade():
         u.replace('c')
         newest = json.loads(u.must(PROGRAM, 'status', '--json'))['nodes'][0]['newest_protocol']
         until(lambda: u.levels() == [newest] * 3, 'the newest protocol')
-        assert 'reached through' in u.must(PROGRAM, 'status')
+        assert 'reached through' in u.must(PROGRAM, 'status', '--verbose')
         for key in u.written:
             assert u.must(PROGRAM, 'get', key) == key + '\n'
 

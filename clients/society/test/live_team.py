@@ -14,6 +14,7 @@ import signal
 import subprocess
 import textwrap
 import time
+import tomllib
 
 from clocks import DAY, clock_variables
 from door_bed import Door, door_pid
@@ -72,7 +73,8 @@ def asks_first(team):
         os.close(ours)
         os.close(theirs)
         assert ran.returncode == status, ran
-    assert (team.folder / 'carol/mandate.toml').read_text() == '[may]\ntake_task = "1/d"\n'
+    mandate = tomllib.loads((team.folder / 'carol/mandate.toml').read_text())
+    assert mandate == {'offline': True, 'keep_tasks': True, 'may': {'take_task': '1/d'}}, mandate
 
 
 def mail(team):
