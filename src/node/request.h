@@ -4,10 +4,6 @@
 
 #include "collections/request.h"
 
-/** The status of a call, with MK_ENOTSUP and its explanation in the place of the refusal by a
- * committee below protocol 3. Nothing was done then, and asking again may help. */
-int mk_request_status(int status, struct mk_fault *fault);
-
 /** The ms that are left until a deadline on mk_clock(). */
 uint32_t mk_request_left(struct mk_env *e, uint64_t deadline_ns);
 

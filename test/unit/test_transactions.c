@@ -4,7 +4,7 @@
 #include "unit.h"
 
 #include "collections/leases.h"
-#include "node/request.h"
+#include "collections/request.h"
 
 #include <internal/outcome.h>
 #include <mosaik/cap.h>
@@ -103,7 +103,6 @@ static void test_below_protocol_3_it_is_the_earlier_machine(void **state)
                                               .free = earlier_free};
     static struct mk_machine earlier = {&ops};
     struct mk_id ours, theirs = mk_machine_signature(&ops);
-    struct mk_fault f;
 
     (void)state;
     log_bed_open(&bed, 2, &earlier);
@@ -112,7 +111,6 @@ static void test_below_protocol_3_it_is_the_earlier_machine(void **state)
     put(TEXT("a"), TEXT("1"));
     assert_int_equal(log_bed_lease(&bed, 0, mk_request_Grant, 5000), MK_EREFUSED);
     assert_int_equal(log_bed_commit(&bed, mk_txn_new()), MK_EREFUSED);
-    assert_int_equal(mk_request_status(mk_outcome_fault(&bed.outcome, &f), &f), MK_ENOTSUP);
     log_bed_advance(&bed, 0, T0);
     log_bed_advance(&bed, 1, T0);
     put(TEXT("a"), TEXT("2"));

@@ -85,7 +85,6 @@ static void lease_failed(struct mk_lease *l, int status, const struct mk_fault *
     struct mk_fault why;
 
     mk_fault_from(&why, status, fault, "%s", fault != NULL ? fault->text : mk_strerror(status));
-    status = mk_request_status(status, &why);
     if (status == MK_ENOTFOUND || status == MK_EREFUSED || status == MK_ERETIRED ||
         status == MK_EMALFORMED) {
         lease_end(l, status, &why);

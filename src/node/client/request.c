@@ -1,29 +1,12 @@
-/* request.c - a transaction or a request about a lease, sent and waited for.
- *
- * A committee that has just been founded or upgraded reaches protocol 3 a moment after it takes its
- * first command. So a request that is refused as unknown is sent again until the deadline. */
+/* request.c - a transaction or a request about a lease, sent and waited for. */
 #include "node/request.h"
 
 #include "node/network.h"
 
-#include <internal/cause.h>
-#include <internal/levels.h>
+#include <internal/cleanup.h>
 #include <mosaik/clock.h>
 
 #include <string.h>
-
-#define REQUEST_PAUSE_MIN_MS 20u
-#define REQUEST_PAUSE_MAX_MS 1000u
-
-int mk_request_status(int status, struct mk_fault *fault)
-{
-    if (status != MK_EREFUSED || mk_fault_cause(fault) != MK_CAUSE_UNSUPPORTED)
-        return status;
-    return mk_fault(fault, MK_ENOTSUP,
-                    "this committee takes transactions and leases once all its members are up and "
-                    "run a build with protocol %u; `coalition status` shows which does not",
-                    MK_PROTOCOL_TRANSACTIONS);
-}
 
 uint32_t mk_request_left(struct mk_env *e, uint64_t deadline_ns)
 {
@@ -36,24 +19,9 @@ int mk_request_wait(struct mk_bond *b, struct mk_bytes command, enum mk_step ste
                     uint32_t timeout_ms, const struct mk_type *answer, void *ret,
                     struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct mk_env *e = b->network->env;
-    uint64_t deadline = mk_clock(e) + timeout_ms * MK_MS;
-    struct mk_wait never = {.done = false};
     struct mk_outcome outcome;
-    struct mk_fault fault;
-    int rv;
 
-    for (uint32_t pause = REQUEST_PAUSE_MIN_MS;;
-         pause = pause < REQUEST_PAUSE_MAX_MS ? 2 * pause : pause) {
-        rv = mk_execute_wait(b, &outcome, command, step, timeout_ms, arena, &fault);
-        rv = mk_request_status(rv, &fault);
-        if (rv != MK_ENOTSUP || mk_request_left(e, deadline) < 2 * pause)
-            break;
-        mk_loop_run_until(e, mk_wait_done, &never, pause);
-        timeout_ms = mk_request_left(e, deadline);
-    }
-    if (rv != 0)
-        return mk_fault_from(reterr, rv, &fault, "%s", fault.text);
+    MK_TRY(mk_execute_wait(b, &outcome, command, step, timeout_ms, arena, reterr));
     return mk_decode(ret, answer, outcome.answer, arena, reterr);
 }
 
