@@ -7,6 +7,7 @@ PREVIOUS speaks the protocols of the last release.
 """
 import os
 import sys
+import tomllib
 from pathlib import Path
 
 from hosts_bed import FILE, ask, must, play_on_hosts, put
@@ -42,7 +43,7 @@ def begin(h, ordering):
 
 
 def finish(h, ordering):
-    for host in QUORUM:
+    for host in set(QUORUM) & set(h.program):
         upgrade(h, host)
     put('second')
     until(lambda: all(h.own(host).get('held_back_by') == [h.peer['west']] for host in QUORUM), 'West to be named')
@@ -68,9 +69,21 @@ def finish(h, ordering):
     must('committee', FILE, '--check', '--key', 'operator.key', '--timeout', PATIENCE)
 
 
+def half_upgraded(h):
+    """no rotation starts a committee unless a quorum of its hosts runs one release"""
+    begin(h, 'simplex')
+    for host in HOSTS[:2]:
+        upgrade(h, host)
+    put('half')
+    hosts = tomllib.loads(Path(FILE).read_text(encoding='utf-8'))['committee']
+    must('compose', 'organism', 'other', 'author.toml', '--key', 'operator.key', '--public', '--hosts', *hosts, '-o', 'other.toml')
+    done = run('rotate', FILE, 'other.toml', '--empty', '--key', 'operator.key', '-o', 'rotation', '--timeout', PATIENCE)
+    assert done.status == 1 and '3 hosts of the new other must run this version' in done.err, done
+    assert any(f':{h.port[host]} first' in done.err for host in HOSTS[2:]), done
+
+
 def on_simplex(h):
     """the owners of a quorum finish the upgrade; the host that is left out is told why, and returns once it is upgraded"""
-    begin(h, 'simplex')
     finish(h, 'simplex')
 
 
@@ -80,4 +93,4 @@ def on_raft(h):
     finish(h, 'raft')
 
 
-sys.exit(1 if play_on_hosts([on_simplex, on_raft]) else 0)
+sys.exit(1 if play_on_hosts([half_upgraded, on_simplex, on_raft]) else 0)
