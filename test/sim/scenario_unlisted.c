@@ -6,6 +6,7 @@
 #include "group/group_int.h"
 #include "group/raft/prepare.h"
 #include "group/roster/unlisted.h"
+#include "group/upkeep/warning.h"
 
 #define PATIENCE_MS 60000u
 #define KILL_SEEDS 24u
@@ -19,6 +20,7 @@ struct closed {
     struct mk_fault why;
 };
 
+/* Old members stay at the first level, below the floor. */
 static void closed_open(struct closed *t, struct cluster_options o)
 {
     cluster_key(&t->writer, 100);
@@ -31,8 +33,11 @@ static void closed_open(struct closed *t, struct cluster_options o)
     o.acl = &t->acl;
     o.operator_ = &t->operator_.peer;
     t->c = cluster_new(&o);
+    for (unsigned i = 0; o.old != 0 && i < t->c->n; i++)
+        cluster_group(t->c, i)->level.propose_ns = UINT64_MAX;
     assert_true(cluster_until_ready(t->c, PATIENCE_MS));
-    assert_int_equal(cluster_set(t->c, "a", "1", PATIENCE_MS), 0);
+    if (o.old == 0)
+        assert_int_equal(cluster_set(t->c, "a", "1", PATIENCE_MS), 0);
     assert_true(cluster_until_equal(t->c, PATIENCE_MS));
 }
 
@@ -332,6 +337,70 @@ static void test_a_leaving_host_forwards_no_command(void **state)
     cluster_free(t.c);
 }
 
+/* Adds member 3 as a leader of release 0.3.0 did, which checked nothing before it logged a change.
+ */
+static void seat_for_the_operator(struct closed *t)
+{
+    struct mk_peer_signature signature = {t->operator_.peer};
+    struct mk_logged e = {mk_logged_Propose, .u.propose.signatures = {&signature, 1}};
+    struct cluster *c = t->c;
+    struct mk_buf m = {0};
+
+    e.u.propose.roster =
+        (struct mk_roster){c->deployment, 2, mk_roster_id(&c->roster), {c->peers, 4}};
+    mk_proposal_message(&m, &e.u.propose.roster);
+    mk_sign(&t->operator_, mk_buf_bytes(&m), &signature.signature);
+    mk_buf_done(&m);
+    c->proposed = 0x0f;
+    c->proposed_epoch = 2;
+    mk_level_propose(leader_of(c), &e);
+    world_run(c->w, 20000);
+    assert_true(cluster_in_roster(c, 3));
+}
+
+static void run_without_member_3(struct cluster *c, unsigned ms)
+{
+    for (const uint64_t end = world_time(c->w) + ms; world_time(c->w) < end; world_run(c->w, 1))
+        assert_true(cluster_group(c, 3) == NULL || mk_state_index(cluster_group(c, 3)->st) == 0);
+}
+
+static void test_a_peer_that_the_operator_has_seated_stays_out(void **state)
+{
+    struct mk_group_status s;
+    char command[64];
+    struct closed t;
+    struct cluster *c;
+
+    (void)state;
+    closed_open(&t, (struct cluster_options){.seed = 9, .spares = 2, .old = 0x1f});
+    c = t.c;
+    seat_for_the_operator(&t);
+    c->old = 0;
+    reboot(c, 0x1f);
+    run_without_member_3(c, 20000);
+    assert_int_equal(mk_group_level(leader_of(c)), MK_PROTOCOL_FLOOR - 1);
+    snprintf(command, sizeof command, "--remove %.16s", MK_HEX(&c->peers[3]));
+    for (unsigned i = 0; i < 3; i++) {
+        mk_group_status(cluster_group(c, i), &s);
+        assert_non_null(strstr(s.why, command));
+        assert_non_null(mk_group_warning_news(cluster_group(c, i), s.why));
+        assert_non_null(strstr(s.why, command));
+    }
+    assert_int_equal(propose(&t, 0x1f, 0x07), MK_EREFUSED);
+    assert_non_null(strstr(t.why.text, command));
+    assert_int_equal(propose(&t, 0x17, 0x07), MK_EREFUSED);
+    assert_non_null(strstr(t.why.text, "add it afterwards"));
+    assert_int_equal(propose(&t, 0x07, 0), 0);
+    run_without_member_3(c, 20000);
+    assert_int_equal(mk_group_level(leader_of(c)), MK_PROTOCOL_NEWEST);
+    /* A blank member replays those levels, and joins although the ACL does not list it. */
+    change_to(c, 0x17);
+    all_have(c, "2");
+    assert_string_equal(cluster_value(c, 4, "a"), "2");
+    run_without_member_3(c, 1000);
+    cluster_free(c);
+}
+
 static void test_owners_seat_a_peer_without_a_leader(void **state)
 {
     struct closed t;
@@ -360,6 +429,7 @@ int main(void)
         cmocka_unit_test(test_a_restart_does_not_bring_a_removed_host_back),
         cmocka_unit_test(test_a_removed_host_cannot_keep_its_slot),
         cmocka_unit_test(test_a_leaving_host_forwards_no_command),
+        cmocka_unit_test(test_a_peer_that_the_operator_has_seated_stays_out),
         cmocka_unit_test(test_owners_seat_a_peer_without_a_leader),
     };
 

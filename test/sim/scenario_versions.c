@@ -364,6 +364,61 @@ static void test_a_quorum_goes_on_without_a_host(void **state)
     }
 }
 
+static unsigned n_started;
+
+static struct mk_machine *toy_of_founder(void)
+{
+    if (n_started < 3)
+        next_revision = n_started++ == 0 ? 2 : 1;
+    return toy_of_next_revision();
+}
+
+/* One founder knows revision 2, and the committee begins at 1. A second member that insists on 2
+ * later has no quorum with that founder. */
+static void test_a_founder_stops_insisting_once_time_begins(void **state)
+{
+    (void)state;
+    for (unsigned k = 0; k < 2; k++) {
+        struct cluster *c;
+        unsigned ahead = 0, other;
+
+        n_started = 0;
+        c = cluster_new(
+            &(struct cluster_options){.seed = 640 + k,
+                                      .trust = k != 0 ? MK_TRUST_MAJORITY : MK_TRUST_ALL,
+                                      .machine = toy_of_founder});
+        assert_int_equal(cluster_set(c, "a", "1", 10000), 0);
+        world_run(c->w, 3000);
+        assert_rules(c, MK_PROTOCOL_NEWEST, 1);
+        while (!mk_insist_is_ahead(cluster_group(c, ahead)))
+            ahead++;
+        other = (ahead + 1) % c->n;
+        upgrade_to(c, other, 2);
+        insist(c, 1u << other);
+        assert_rules(c, MK_PROTOCOL_NEWEST, 1);
+        end(c);
+    }
+}
+
+/* It is stopped before it can learn that time has begun. */
+static void test_a_founder_does_not_insist_on_a_later_program(void **state)
+{
+    (void)state;
+    for (uint16_t revision = 1; revision <= 2; revision++) {
+        struct cluster *c;
+
+        next_revision = 1;
+        c = cluster_new(&(struct cluster_options){.seed = 642, .machine = toy_of_next_revision});
+        while (cluster_group(c, 0) == NULL || !cluster_group(c, 0)->order.is_open)
+            world_step(c->w);
+        world_kill(c->w, 1);
+        world_kill(c->w, 2);
+        upgrade_to(c, 0, revision);
+        assert_int_equal(mk_insists(cluster_group(c, 0)), revision == 1);
+        cluster_free(c);
+    }
+}
+
 static struct cluster *at_rest(uint64_t seed)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed});
@@ -490,6 +545,8 @@ int main(void)
         cmocka_unit_test(test_a_log_without_a_machine_is_taken_over_once),
         cmocka_unit_test(test_an_old_newcomer_is_no_peer),
         cmocka_unit_test(test_a_quorum_goes_on_without_a_host),
+        cmocka_unit_test(test_a_founder_stops_insisting_once_time_begins),
+        cmocka_unit_test(test_a_founder_does_not_insist_on_a_later_program),
         cmocka_unit_test(test_a_command_whose_session_ended_gets_a_new_one),
         cmocka_unit_test(test_a_command_that_was_applied_gets_no_new_session),
         cmocka_unit_test(test_a_retry_is_unknown_after_its_session_was_evicted),

@@ -1,10 +1,13 @@
 /* access.c - see access.h. */
 #include "group/admin/access.h"
 
+#include "group/admin/admin.h"
 #include "group/core/admission.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "state/retirement.h"
+
+#include <internal/levels.h>
 
 static int access_need_current(const struct mk_group *g, struct mk_fault *reterr)
 {
@@ -40,8 +43,10 @@ int mk_group_check_access(const struct mk_group *g, const struct mk_access_chang
 
     if (rv == 0)
         rv = mk_access_check(g->st, c, reterr);
+    if (rv != MK_ENOTSUP || !mk_group_may(g, MK_SNAPSHOT))
+        return rv;
     /* The leader enters the level that the change needs: that of 0.7.0 when it gets the change. */
-    return rv == MK_ENOTSUP && mk_group_may(g, MK_SNAPSHOT) ? 0 : rv;
+    return mk_level_check_leader(g, MK_PROTOCOL_ACCESS, "this change", reterr);
 }
 
 int mk_group_change_access(struct mk_group *g, const struct mk_signed_access *x,

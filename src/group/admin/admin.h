@@ -14,6 +14,11 @@ uint64_t mk_level_deadline(const struct mk_group *g);
  * code that refuses it, with both numbers. */
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
                         char detail[MK_REASON_MAX]);
+/** For a request that needs that level. MK_EREFUSED: the leader runs the last release, and would
+ * drop the request, since it enters the level only with every member. */
+[[nodiscard]] int mk_level_check_leader(const struct mk_group *g, uint16_t level,
+                                        const char *purpose, struct mk_fault *reterr);
+[[nodiscard]] int mk_level_check_raise(const struct mk_group *g, struct mk_fault *reterr);
 /** Is it of the roster, or still of the configuration? Then it is given the log. */
 bool mk_level_takes_part(const struct mk_member *m);
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);

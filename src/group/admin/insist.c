@@ -14,6 +14,7 @@
 #include "state/revision.h"
 #include "state/statements.h"
 
+#include <internal/closed.h>
 #include <internal/levels.h>
 
 #define INSIST_CONSENT_NS (10 * MK_S) /* several rounds of a node's work on its proposals */
@@ -168,28 +169,45 @@ static void insist_tell(struct mk_group *g)
     }
 }
 
-/* A leader logs only what it knows itself. The first member that can do better asks for the lead.
- */
-static void insist_replace_leader(struct mk_group *g)
+/* A leader logs only what it knows itself. Is this the first member that can do better? */
+static bool insist_is_next_leader(const struct mk_group *g, const struct mk_member *leader)
 {
-    const struct mk_member *leader = mk_insists(g) ? mk_order_remote_hub(g) : NULL;
     const struct mk_offer goal = mk_insist_goal(g);
 
-    if (leader == NULL || !leader->up || !insist_exceeds(goal, insist_offer_of(leader)) ||
-        insist_exceeds(goal, insist_own(g))) {
+    if (!mk_insists(g) || !insist_exceeds(goal, insist_offer_of(leader)) ||
+        insist_exceeds(goal, insist_own(g)))
+        return false;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (m->up && m->in_roster && m->insists && !insist_exceeds(goal, insist_offer_of(m)) &&
+            mk_peer_cmp(&m->peer, mk_net_self(g->net)) < 0)
+            return false;
+    }
+    return true;
+}
+
+/* A leader of the last release awaits every member, even below the floor. Machine time could then
+ * stand still, since an upgraded member proposes none there. */
+static bool insist_can_migrate_instead(const struct mk_group *g, const struct mk_member *leader)
+{
+    return mk_group_is(g, MK_RESTRAINT_MIGRATING) && !g->found.is_beginning &&
+           leader->newest < mk_net_protocols(g->net).newest && mk_order_is(g, MK_ORDER_CAUGHT_UP);
+}
+
+static void insist_replace_leader(struct mk_group *g)
+{
+    const struct mk_member *leader =
+        mk_insists(g) || mk_group_is(g, MK_RESTRAINT_MIGRATING) ? mk_order_remote_hub(g) : NULL;
+
+    if (leader == NULL || !leader->up ||
+        !(insist_is_next_leader(g, leader) || insist_can_migrate_instead(g, leader))) {
         g->insist.transfer_ns = 0;
         return;
     }
     if (mk_now(g->env) < g->insist.transfer_ns)
         return;
     g->insist.transfer_ns = mk_now(g->env) + INSIST_TRANSFER_NS;
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (m->up && m->in_roster && m->insists && !insist_exceeds(goal, insist_offer_of(m)) &&
-            mk_peer_cmp(&m->peer, mk_net_self(g->net)) < 0)
-            return;
-    }
     (void)mk_group_transfer(g, mk_net_self(g->net)); /* it is repeated until it has worked */
 }
 
@@ -232,22 +250,32 @@ static bool insist_is_in_reach(const struct mk_group *g)
             mk_closing_allows(g->st, own->revision, (uint16_t)(own->revision + 1)));
 }
 
+/* Is such a revision still to come? Founders propose no time below the level, so the last release
+ * has founded a committee whose time began there. */
+static bool insist_needs_time(const struct mk_group *g)
+{
+    const struct mk_machine *own = mk_state_own_machine(g->st);
+
+    return mk_state_level(g->st) >= MK_PROTOCOL_INSISTING &&
+           mk_revisions_close(own->ops, own->revision, mk_revise_offered(g, own));
+}
+
 static void insist_begin(struct mk_group *g)
 {
     const uint64_t now = mk_now(g->env);
     const bool was_held = mk_group_is(g, MK_RESTRAINT_BEGINNING);
-    /* Founders propose no time before that level, so the last release has founded this one. */
-    const bool is_old =
-        mk_state_time_ms(g->st) != 0 && mk_state_level(g->st) < MK_PROTOCOL_INSISTING;
+    bool is_late;
 
     if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         g->insist.hold_until_ns = 0;
     else if (g->insist.hold_until_ns == 0)
         g->insist.hold_until_ns = now + INSIST_HOLD_NS;
-    if (is_old || !mk_insist_is_ahead(g))
+    is_late = g->insist.hold_until_ns != 0 && now >= g->insist.hold_until_ns;
+    /* Once it serves, only its owners may leave a member behind. */
+    if (!mk_insist_is_ahead(g) ||
+        (mk_state_time_ms(g->st) != 0 && (is_late || !insist_needs_time(g))))
         mk_found_has_begun(g);
-    else if (mk_state_time_ms(g->st) != 0 || !insist_is_in_reach(g) ||
-             (g->insist.hold_until_ns != 0 && now >= g->insist.hold_until_ns))
+    else if (mk_state_time_ms(g->st) != 0 || !insist_is_in_reach(g) || is_late)
         g->insist.has_stopped_waiting = true;
     if (!was_held || mk_group_is(g, MK_RESTRAINT_BEGINNING))
         return;
@@ -275,10 +303,12 @@ void mk_insist_turn(struct mk_group *g)
 
 uint64_t mk_insist_deadline(const struct mk_group *g)
 {
+    const bool is_holding = mk_group_is(g, MK_RESTRAINT_BEGINNING) ||
+                            (g->found.is_beginning && mk_state_time_ms(g->st) != 0);
     const uint64_t due[] = {
         g->insist.consent_until_ns,
         mk_order_is(g, MK_ORDER_LEADERLESS) ? 0 : g->insist.transfer_ns,
-        mk_group_is(g, MK_RESTRAINT_BEGINNING) ? g->insist.hold_until_ns : 0,
+        is_holding ? g->insist.hold_until_ns : 0,
     };
     uint64_t at = UINT64_MAX;
 

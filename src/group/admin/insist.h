@@ -1,8 +1,8 @@
 /* insist.h - a member's part in beginning a level and revisions with a quorum (state/insisting.h).
  *
- * It insists in two cases: it has founded the committee, which has yet to reach what this member
- * knows; or the owners have agreed to a proposal. On Simplex it says so in its Knows statement, and
- * on Raft in a message. level.c and revise.c then log the usual entries.
+ * It insists in two cases: it has founded the committee with this program, and machine time has yet
+ * to begin; or the owners have agreed to a proposal. On Simplex it says so in its Knows statement,
+ * and on Raft in a message. level.c and revise.c then log the usual entries.
  *
  * A founder also serves nothing until then (MK_RESTRAINT_BEGINNING), and on Simplex it votes for no
  * command. So not even a liar's own command meets earlier rules. */

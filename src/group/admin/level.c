@@ -16,6 +16,7 @@
  * (`coalition committee --check`). */
 #include "group/admin/admin.h"
 #include "group/admin/insist.h"
+#include "group/core/admission.h"
 #include "group/core/distance.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -23,8 +24,11 @@
 #include "group/roster/reserved.h"
 #include "state/retirement.h"
 #include "state/statements.h"
+#include "tickets/gate.h"
 
 #include <internal/cleanup.h>
+#include <internal/levels.h>
+#include <mosaik/cause.h>
 
 #include <stdio.h>
 
@@ -44,6 +48,12 @@ static uint16_t level_common(const struct mk_group *g)
 
     if (mk_state_retired(g->st))
         return mk_state_level(g->st);
+    /* An entry that is not applied yet may seat an unapproved peer. */
+    if (mk_state_level(g->st) < MK_PROTOCOL_FLOOR && mk_acl_omits(&g->acl, NULL) &&
+        mk_state_index(g->st) < g->order.committed)
+        return mk_state_level(g->st);
+    if (mk_admission_unapproved(g) != NULL)
+        return MK_PROTOCOL_FLOOR - 1;
     for (unsigned i = 0; i < g->members.n && common > mk_state_level(g->st); i++) {
         const struct mk_member *m = g->members.v[i];
 
@@ -114,6 +124,33 @@ unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t new
         return MK_CLOSE_OTHER_VERSION;
     }
     return 0;
+}
+
+int mk_level_check_leader(const struct mk_group *g, uint16_t level, const char *purpose,
+                          struct mk_fault *reterr)
+{
+    const struct mk_member *leader;
+
+    if (mk_state_level(g->st) >= level || !g->order.is_open)
+        return 0;
+    leader = mk_order_remote_hub((struct mk_group *)g);
+    if (leader == NULL || !leader->up || leader->newest >= mk_net_protocols(g->net).newest)
+        return 0;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && mk_level_takes_part(m) && !m->up)
+            return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
+                                "%s needs protocol %u, for which the leader awaits member %.16s; "
+                                "start that member, or upgrade the leader, %.16s",
+                                purpose, level, MK_HEX(&m->peer), MK_HEX(&leader->peer));
+    }
+    return 0;
+}
+
+int mk_level_check_raise(const struct mk_group *g, struct mk_fault *reterr)
+{
+    return mk_level_check_leader(g, MK_PROTOCOL_RAISE, "raising the quorum", reterr);
 }
 
 /* --- checks -------------------------------------------------------------------------------- */

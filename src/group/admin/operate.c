@@ -4,6 +4,7 @@
  * submitted. The requester sees it done when the roster of that epoch
  * is the present one. Asking twice does no harm. */
 #include "group/admin/admin.h"
+#include "group/core/admission.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -21,12 +22,28 @@ bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal 
     return mk_proposal_check(g->st, p, NULL) == 0;
 }
 
+/* A committee that an unapproved peer keeps below the floor takes only changes that remove a
+ * member. A dead host may have to go first, to leave a quorum. */
+static int operate_check_takes(const struct mk_group *g, const struct mk_proposal *p,
+                               struct mk_fault *reterr)
+{
+    const struct mk_roster *present = mk_state_roster(g->st);
+    char why[MK_REASON_MAX];
+
+    if (!mk_admission_explain_unapproved(g, why))
+        return mk_group_check_serves(g, reterr);
+    for (size_t i = 0; i < present->peers.n && mk_proposal_takes(g->st, p) == MK_TRUST_ALL; i++)
+        if (!mk_roster_has(&p->roster, &present->peers.v[i]))
+            return 0;
+    return mk_fault(reterr, MK_EREFUSED, "%s", why);
+}
+
 int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr)
 {
     const struct mk_logged e = {mk_logged_Propose, .u.propose = *p};
     int rv;
 
-    MK_TRY(mk_group_check_serves(g, reterr));
+    MK_TRY(operate_check_takes(g, p, reterr));
     rv = mk_proposal_check(g->st, p, reterr);
     if (rv != 0)
         return mk_prepare_is_cancel(g, p) ? mk_order_submit(g, &e, reterr) : rv;
@@ -36,6 +53,8 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
                         "roster: the committee has its trust since epoch %llu, and that is final",
                         (unsigned long long)mk_state_trust(g->st)->since);
     MK_TRY(mk_unlisted_check_proposal(g, p, reterr));
+    if (mk_state_would_raise(g->st, mk_proposal_takes(g->st, p)))
+        MK_TRY(mk_level_check_raise(g, reterr));
     return mk_order_submit(g, &e, reterr);
 }
 

@@ -14,6 +14,7 @@
 #include "tickets/gate.h"
 
 #include <internal/cause.h>
+#include <internal/levels.h>
 
 #include <stdio.h>
 
@@ -126,6 +127,42 @@ static bool admission_is_behind(const struct mk_group *g)
     return mk_rosters_epoch(g) > g->reseat.roster.epoch;
 }
 
+/* Below the floor's level, a stored roster may have an unlisted peer that the operator's key alone
+ * has seated. A member that is behind cannot know the level. It relies on the certified roster
+ * until it has caught up, and then checks again. */
+static bool admission_roster_counts(const struct mk_group *g, const struct mk_peer *peer)
+{
+    return mk_state_level(g->st) >= MK_PROTOCOL_FLOOR || admission_is_behind(g) ||
+           mk_roster_has(&g->plan.roster, peer);
+}
+
+/* A former member counts until it has lost its slot, since the level would admit it too. */
+const struct mk_member *mk_admission_unapproved(const struct mk_group *g)
+{
+    for (unsigned i = 0; mk_state_level(g->st) < MK_PROTOCOL_FLOOR && i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (m->used && !mk_roster_has(&g->plan.roster, &m->peer) &&
+            mk_acl_omits(&g->acl, &m->peer) && mk_rosters_ever_had(g, &m->peer))
+            return m;
+    }
+    return NULL;
+}
+
+bool mk_admission_explain_unapproved(const struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    const struct mk_member *m = mk_admission_unapproved(g);
+
+    if (m == NULL || !m->in_roster || admission_is_behind(g) || mk_state_retired(g->st) ||
+        !g->order.is_open || !mk_order_is(g, MK_ORDER_CAUGHT_UP))
+        return false;
+    (void)snprintf(ret, MK_REASON_MAX,
+                   "migrating: the roster has a peer that the ACL does not list; remove it with "
+                   "`coalition committee FILE --remove %.16s --key KEY`",
+                   MK_HEX(&m->peer));
+    return true;
+}
+
 /* Raft may need a former member's vote until its id is removed, so it counts as long as it has a
  * slot (roster/slots.c). */
 static bool admission_takes_part(const struct mk_group *g, const struct mk_peer *peer)
@@ -140,6 +177,8 @@ static bool admission_takes_part(const struct mk_group *g, const struct mk_peer 
 static bool admission_is_member(const struct mk_group *g, const struct mk_peer *peer,
                                 enum mk_scope scope)
 {
+    if (!admission_roster_counts(g, peer))
+        return false;
     if (mk_roster_has(mk_rosters_newest(g), peer))
         return true;
     return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);

@@ -3,6 +3,7 @@
 #ifndef GROUP_ADMISSION_H
 #define GROUP_ADMISSION_H
 
+#include "net/net.h"
 #include <mosaik/ticket.h>
 
 struct mk_group;
@@ -38,6 +39,11 @@ void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
 void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io);
 /** Has it left the roster, with no place in the ACL's list? Then it may no longer read or write. */
 bool mk_admission_has_lapsed(const struct mk_member *m);
+/** An unlisted peer that was seated below MK_PROTOCOL_FLOOR, where that needed no quorum; or NULL.
+ * It is kept out, and the committee stays below that level until it is removed. */
+const struct mk_member *mk_admission_unapproved(const struct mk_group *g);
+/** Is such a peer on the present roster? ret then names it, and the command that removes it. */
+bool mk_admission_explain_unapproved(const struct mk_group *g, char ret[MK_REASON_MAX]);
 
 /** The gate's verdict now; a refusal is remembered. */
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,

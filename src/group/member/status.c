@@ -4,6 +4,7 @@
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
+#include "group/core/admission.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -276,7 +277,8 @@ static enum mk_why status_why_not(const struct mk_group *g, char out[256])
                  "remove the one that is at fault");
     else if (mk_group_is(g, MK_RESTRAINT_BEGINNING))
         snprintf(out, 256, MK_BEGINNING);
-    else if (!mk_results_block(g, out) && !mk_group_may(g, MK_SERVE))
+    else if (!mk_results_block(g, out) && !mk_group_may(g, MK_SERVE) &&
+             !mk_admission_explain_unapproved(g, out))
         snprintf(out, 256, MK_MIGRATING "%s",
                  mk_order_is(g, MK_ORDER_TAKES_DUE) ? "" : "; if this lasts, upgrade the leader");
     return MK_WHY_OTHER;

@@ -4,6 +4,7 @@
 #include "group/certificates/stall.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/roster/unlisted.h"
 #include "group/upkeep/warning.h"
 
 #include <internal/libc.h>
@@ -60,7 +61,7 @@ static int forced_compute_roster(const struct mk_forced *a, struct mk_roster *re
                         "%zu members would stay, and the next roster needs %zu to sign: add fewer "
                         "now, and the rest afterwards",
                         staying, quorum);
-    return 0;
+    return mk_unlisted_check_level(a->g, roster, ret, reterr);
 }
 
 int mk_forced_next_roster(const struct mk_forced *a, struct mk_roster *ret,

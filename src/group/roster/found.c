@@ -31,12 +31,13 @@
 #include "state/ordering.h"
 
 #include <internal/cleanup.h>
+#include <internal/code_hooks.h>
 #include <internal/levels.h>
 #include <mosaik/wallet.h>
 #include <stdio.h>
 #include <string.h>
 
-#define FACT_BEGINNING "beginning" /* u8 1; see mk_found_part */
+#define FACT_BEGINNING "beginning" /* found_put_rules(); see mk_found_part */
 
 enum mk_found_phase mk_found_phase(const struct mk_group *g)
 {
@@ -149,6 +150,26 @@ static void found_adopt(struct mk_group *g, struct mk_bytes pc)
     g->found.undecided = false;
 }
 
+/* What this program knows: its protocol and the revision of each native machine, each as u32le. */
+static void found_put_rules(const struct mk_group *g, struct mk_buf *out)
+{
+    mk_buf_put_u32le(out, mk_net_protocols(g->net).newest);
+    for (const struct mk_machine *x = mk_state_machine(g->st); x != NULL; x = x->inner)
+        if (x->inner != NULL || mk_machine_code_hooks(x) == NULL)
+            mk_buf_put_u32le(out, x->ops->revision);
+}
+
+/* Founding is no consent to the rules of a later program. */
+static bool found_was_beginning(const struct mk_group *g)
+{
+    MK_AUTO_BUF(rules);
+    struct mk_bytes stored;
+
+    found_put_rules(g, &rules);
+    return mk_store_get(g->disk, &stored, FACT_BEGINNING) == 0 &&
+           mk_bytes_eq(stored, mk_buf_bytes(&rules));
+}
+
 void mk_found_open(struct mk_group *g)
 {
     struct mk_bytes pc;
@@ -161,7 +182,7 @@ void mk_found_open(struct mk_group *g)
         found_draw_raft_id(g);
     if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
         g->found.known = true;
-    g->found.is_beginning = g->found.known && mk_store_get(g->disk, &pc, FACT_BEGINNING) == 0;
+    g->found.is_beginning = g->found.known && found_was_beginning(g);
     mk_rejoin_open(g);
 }
 
@@ -230,14 +251,16 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
 static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
 {
     MK_AUTO_BUF(pc);
+    MK_AUTO_BUF(rules);
 
+    found_put_rules(g, &rules);
     mk_encode(&pc, &mk_founding_type, f);
     found_adopt(g, mk_buf_bytes(&pc));
     g->found.is_new = true;
     g->found.is_beginning = mk_net_protocols(g->net).newest >= MK_PROTOCOL_INSISTING &&
                             mk_founding_can_use_simplex(g) == mk_founding_uses_simplex(g, f);
     if (g->found.is_beginning)
-        mk_store_set(g->disk, NULL, FACT_BEGINNING, MK_BYTES("\1", 1));
+        mk_store_set(g->disk, NULL, FACT_BEGINNING, mk_buf_bytes(&rules));
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
     mk_trusted_store(g);

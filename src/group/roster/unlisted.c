@@ -9,6 +9,8 @@
 #include "group/core/core.h"
 #include "tickets/gate.h"
 
+#include <internal/levels.h>
+
 /* The first peer that `next` adds and the ACL does not list; NULL: none. */
 static const struct mk_peer *unlisted_first(const struct mk_group *g,
                                             const struct mk_roster *present,
@@ -37,6 +39,19 @@ static size_t unlisted_count_members(const struct mk_group *g, const struct mk_p
     return n;
 }
 
+int mk_unlisted_check_level(const struct mk_group *g, const struct mk_roster *present,
+                            const struct mk_roster *next, struct mk_fault *reterr)
+{
+    const struct mk_peer *peer = unlisted_first(g, present, next);
+
+    if (peer == NULL || mk_state_level(g->st) >= MK_PROTOCOL_FLOOR)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED,
+                    "the ACL does not list %.16s, and the committee is still migrating: run the "
+                    "command without it, and add it afterwards",
+                    MK_HEX(peer));
+}
+
 int mk_unlisted_check_proposal(const struct mk_group *g, const struct mk_proposal *p,
                                struct mk_fault *reterr)
 {
@@ -50,5 +65,5 @@ int mk_unlisted_check_proposal(const struct mk_group *g, const struct mk_proposa
                         "and the operator's key does not count; collect their signatures with "
                         "--message",
                         MK_HEX(peer), mk_group_quorum(g), g->reseat.roster.peers.n);
-    return 0;
+    return mk_unlisted_check_level(g, &g->reseat.roster, &p->roster, reterr);
 }

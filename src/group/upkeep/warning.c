@@ -6,6 +6,7 @@
 #include "group/admin/code_in_force.h"
 #include "group/certificates/results.h"
 #include "group/certificates/stall.h"
+#include "group/core/admission.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -28,6 +29,7 @@ enum warning_kind {
     WARNING_ROOM,
     WARNING_DIVERGED,
     WARNING_REMOVAL,
+    WARNING_UNLISTED,
     WARNING_DISK,
     WARNING_DOUBT,
     WARNING_STEP,
@@ -149,6 +151,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
     }
     if (warning_removal(g, out))
         return WARNING_REMOVAL;
+    if (mk_admission_explain_unapproved(g, out))
+        return WARNING_UNLISTED;
     if (warning_disk_hangs(g, out) || g->ordering->warn(g, /* of_disk= */ true, out))
         return WARNING_DISK;
     if (mk_now(g->env) < g->notices.doubt_until_ns) {
@@ -268,6 +272,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_FULL     ? "disk"
            : kind == WARNING_ROOM     ? "room"
            : kind == WARNING_REMOVAL  ? "member"
+           : kind == WARNING_UNLISTED ? "member"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
            : kind == WARNING_OUTVOTED ? "answers"

@@ -5,6 +5,7 @@
  * this node. So a restored backup or a lost disk cannot make old consent count again. */
 #include <internal/gather.h>
 
+#include "group/admin/admin.h"
 #include "node/proposals/parts.h"
 #include "node/status/stall.h"
 
@@ -195,6 +196,9 @@ int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
     if (c.trust.rule != MK_TRUST_MAJORITY)
         return mk_fault(reterr, MK_EREFUSED, "the committee lacks trust = \"majority\"");
     rv = r != NULL ? mk_seating_check_consent(n, &c, r, reterr) : 0;
+    /* A raise that cannot be made must not hold up the change of hosts that would allow it. */
+    if (rv == 0)
+        rv = mk_level_check_raise(mk_node_host_of(n, deployment)->group, reterr);
     if (rv != 0)
         return rv;
     next =
