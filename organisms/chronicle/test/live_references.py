@@ -83,7 +83,8 @@ def fetched(bed):
     book = ('--component', 'book', *WAIT)
     facts('put', bed.site, 'east', 'hello', *book)
     key = bed.listed()['east']['stable_id'][:40]
-    assert run('get', bed.site, *book)[1] == f'{key}\thello\t# east\n'
+    _, out, err = run('get', bed.site, *book)
+    assert out == f'{key}\thello\n' and err == [f'{key} is east'], (out, err)
     status = {s['component']: s for s in facts('status', bed.site, *WAIT)['spanned']}
     assert (status['book']['answered'], status['book']['members']) == (1, 1)
     with coalition.Agent() as agent:

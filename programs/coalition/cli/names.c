@@ -1,20 +1,19 @@
 /* names.c - see names.h. */
 #include "names.h"
 #include "json_values.h"
+#include "program.h"
 
 #include <coalition/members.h>
 #include <internal/output.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NAMES_SHOWN_MAX 8u /* on one line */
-
 static struct {
     struct coa_named *v;
+    bool *noted; /* one for each */
     size_t n;
     struct mk_arena arena;
 } names_known;
@@ -23,6 +22,7 @@ void names_learn(const struct coa_coalition_file *f)
 {
     mk_arena_done(&names_known.arena);
     names_known.n = coa_file_names(f, &names_known.v, &names_known.arena);
+    names_known.noted = mk_arena_take(&names_known.arena, (names_known.n + 1) * sizeof(bool));
     for (size_t i = 0; i < names_known.n; i++)
         names_known.v[i].name = mk_arena_str(&names_known.arena, names_known.v[i].name);
 }
@@ -37,27 +37,24 @@ const char *names_of(struct mk_str hex)
     return named != NULL ? named->name.p : NULL;
 }
 
-void names_print(const char *before, struct mk_str text)
+void names_note(struct mk_str text)
 {
-    const char *shown[NAMES_SHOWN_MAX];
-    size_t n = 0;
-
-    for (size_t at = 0, end = 0; at < text.n && n < NAMES_SHOWN_MAX; at = ++end) {
-        size_t k = 0;
+    for (size_t at = 0, end = 0; at < text.n; at = ++end) {
+        const char *name;
 
         while (end < text.n && isxdigit((unsigned char)text.p[end]))
             end++;
-        shown[n] = end > at ? names_of((struct mk_str){text.p + at, end - at}) : NULL;
-        while (shown[k] != shown[n])
-            k++;
-        if (shown[n] != NULL && k == n) {
-            printf("%s%s", n > 0 ? ", " : before, shown[n]);
-            n++;
+        name = end > at ? names_of((struct mk_str){text.p + at, end - at}) : NULL;
+        for (size_t i = 0; name != NULL && i < names_known.n; i++) {
+            if (names_known.v[i].name.p != name || names_known.noted[i])
+                continue;
+            names_known.noted[i] = true;
+            complain(STATUS_DONE, "%.*s is %s", (int)(end - at), text.p + at, name);
         }
     }
 }
 
-void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes value)
+void names_note_of(const struct mk_type *t, struct mk_bytes value)
 {
     struct mk_arena arena = {0};
     struct mk_buf text = {0};
@@ -66,7 +63,7 @@ void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes
     if (names_known.n > 0 && t->kind != mk_text_type.kind &&
         mk_decode(decoded, t, value, &arena, NULL) == 0)
         mk_print_json(&text, t, decoded);
-    names_print(before, mk_buf_str(&text));
+    names_note(mk_buf_str(&text));
     mk_buf_done(&text);
     mk_arena_done(&arena);
 }

@@ -62,10 +62,9 @@ static bool stream_print_by_service(const struct mk_type *type, struct mk_bytes 
         }
     }
     if (shown) {
-        printf("%.*s", (int)line.n, (const char *)line.p);
+        printf("%.*s\n", (int)line.n, (const char *)line.p);
         if (!json)
-            names_print("  # ", mk_buf_str(&line));
-        putchar('\n');
+            names_note(mk_buf_str(&line));
     }
     mk_buf_done(&line);
     mk_arena_done(&arena);
@@ -86,8 +85,8 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
     }
     printf("%" PRIu64 " ", index);
     print_value(value);
-    names_print_of("  # ", spec->value, item);
     putchar('\n');
+    names_note_of(spec->value, item);
     json_decref(value);
 }
 

@@ -55,9 +55,9 @@ void entry_print_line(const struct entry_call *c, const struct collection_entry 
     if (s->key != NULL)
         entry_print(datum_word(s->key, e->key, arena), between);
     fwrite(value.p, 1, value.n, stdout);
-    if (!c->null && s->key != NULL)
-        names_print_of("\t# ", s->key, e->key);
     putchar(c->null ? '\0' : '\n');
+    if (!c->null && s->key != NULL)
+        names_note_of(s->key, e->key);
 }
 
 static bool entry_has_prefix(const struct entry_call *c, const struct entry *e)
