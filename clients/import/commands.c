@@ -263,7 +263,7 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
     import_knowledge_init(&r->known, &r->backlog, r->plan.update);
     reading.ids = r->known.wanted;
     r->session.if_away = "and an import is never queued; run it again when they are back";
-    import_session_limit_patience(&r->session);
+    import_session_await_hosts(&r->session);
     status = import_read(&r->session, io, &reading);
     r->session.patience_ms = 0;
     if (status == 0 && io->lost > 0)

@@ -42,6 +42,12 @@ void import_session_limit_patience(struct import_session *s)
     s->patience_ms = coa_tool_has(s->tool, "--timeout") ? s->timeout_ms : PATIENCE_MS;
 }
 
+void import_session_await_hosts(struct import_session *s)
+{
+    s->patience_ms = mk_min(s->timeout_ms, PATIENCE_MS);
+    s->awaits_hosts = true;
+}
+
 static bool session_failed_with(const struct import_session *s, const char *code)
 {
     return web_is(json_object_get(s->value, "error"), "code", code);
@@ -58,7 +64,7 @@ static bool session_lacks_hosts(const struct import_session *s)
     return web_has(json_object_get(s->value, "error"), "hosts_away");
 }
 
-static int session_ask(struct import_session *s, json_t *call)
+static int session_repeat(struct import_session *s, json_t *call)
 {
     struct door_link *l = &s->link;
 
@@ -79,6 +85,20 @@ static int session_ask(struct import_session *s, json_t *call)
         coa_tool_note(s->tool, "no answer%s; trying again",
                       session_lacks_hosts(s) ? " from the hosts" : "");
     }
+}
+
+static int session_ask(struct import_session *s, json_t *call)
+{
+    const int status = session_repeat(s, call);
+
+    if (status != 0 || !s->awaits_hosts || s->patience_ms == 0 || !session_lacks_hosts(s))
+        return status;
+    coa_tool_note(s->tool, "the hosts do not answer; waiting for them %u times %u s (--timeout)",
+                  TRIES_MAX, s->timeout_ms / 1000);
+    s->patience_ms = 0;
+    json_object_del(json_object_get(call, "arguments"), "extra");
+    json_object_set_new(call, "word", door_word_new(s->tool->loop));
+    return session_repeat(s, call);
 }
 
 /* --yes answers the default question, but never one that the owner asked for with "confirm". */

@@ -14,7 +14,7 @@ struct import_session {
     /* While a command only reads. With `patience_ms`, it gives up that soon on hosts that are
      * away. With `from_copy` the last copy then answers, and `age_s` is that of the oldest part. */
     uint32_t patience_ms;
-    bool from_copy, used_copy;
+    bool from_copy, used_copy, awaits_hosts;
     uint64_t age_s;
     const char *if_away; /* continues "the hosts do not answer, "; may be NULL */
 };
@@ -25,6 +25,8 @@ int import_session_open(struct import_session *ret, struct coa_tool *t);
 void import_session_close(struct import_session *s);
 /** Sets `patience_ms` to --timeout if that was given, or else to a few seconds. */
 void import_session_limit_patience(struct import_session *s);
+/** Says after a few seconds that the hosts are away, and then waits as for any other answer. */
+void import_session_await_hosts(struct import_session *s);
 /** Calls a tool, with arguments that are taken. A call that gets no answer is repeated, so it must
  * be idempotent. If the mandate wants a person's consent, `question` is asked on the terminal. */
 int import_session_call(struct import_session *s, const char *tool, json_t *arguments,

@@ -11,9 +11,11 @@ import os
 import re
 import signal
 import stat
+import subprocess
 import time
 
 from door_bed import door_pid
+from program import PROGRAM
 from tap import PATIENCE, until
 from team_bed import play_in_team
 
@@ -178,11 +180,16 @@ def altered(team):
 
 
 def return_and_freeze(team):
-    """the host's return is noticed, and so is a host that stops answering on open connections"""
+    """the host's return is noticed, also by an import that waits for it, and so is a host that stops answering on open connections"""
     with team.door('bob', TIMEOUT_S) as bob:
         assert is_dated(bob.tool('tasks'))
-        team.founder.start()
-        team.founder.says('ready')
+        with subprocess.Popen([PROGRAM, 'agent', 'import', 'ann', 'old.jsonl', '--dry-run'], cwd=team.folder, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as importing:
+            assert any('waiting for them' in line for line in importing.stderr)
+            team.founder.start()
+            team.founder.says('ready')
+            said = importing.stderr.read()
+        assert importing.returncode == 0, said
         do(team, 'ann', 'post_task', 'Printer')
         until(lambda: 'offline' not in (page := bob.value('tasks')) and 'Printer' in str(page), 'a current list')
         until(lambda: files_with(team, 'bob', 'Tabs count as one'), 'the repaired copies')
