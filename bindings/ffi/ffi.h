@@ -145,9 +145,9 @@ MKF int mkf_atlas_set_operator(struct mk_bond *b, const uint8_t seed[32],
 MKF int mkf_atlas_directory_check(const char *json, size_t n, const char *path,
                                   struct mkf_bytes *ret, char *err);
 /** A ticket for the agent from the running issuer of the coalition file at path. */
-MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *component,
-                           const char *scope, uint64_t life_s, uint32_t timeout_ms,
-                           struct mkf_bytes *ret, char *err);
+MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
+                           const char *component, const char *scope, uint64_t life_s,
+                           uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 
 /* --- the Compute module (compute.c); the agent's key signs ------------------------------------ */
 

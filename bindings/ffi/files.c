@@ -87,6 +87,15 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return coa_file_expect(ret, mk_str_of(MK_HEX(&pin)), path, mkf_fault(err));
 }
 
+bool mkf_believes_issuers(const struct coa_coalition_file *f, const char *expect)
+{
+    struct coa_pins own;
+    struct mk_id pin;
+
+    return expect == NULL || (mkf_parse_id(&pin, "the expected pin", expect, NULL) == 0 &&
+                              coa_file_pins(f, &own) && mk_id_eq(&pin, &own.full));
+}
+
 #define FILES_FETCH_MS 5000u
 
 /** A member that is down leaves f as it is: its bond says so later. */
@@ -137,17 +146,18 @@ void mkf_put_calls(struct mk_buf *out, const struct coa_component *c, struct mk_
 }
 
 static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coalition_file *f,
-                      const char *component, const struct mk_id *pin, bool pins_keys,
+                      const char *component, const struct mk_id *pin, const char *expect,
                       struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
     struct coa_coalition_ids ids;
     struct coa_component c;
+    const bool believes_issuers = mkf_believes_issuers(f, expect); /* before a fetch changes f */
     int rv;
 
     coa_coalition_derive(&f->config, &ids, NULL);
     files_fetch(a, f, component);
-    rv = pins_keys ? 0 : coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
+    rv = believes_issuers ? coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault) : 0;
     if (rv == 0)
         rv = coa_file_component(&c, f, component, &arena, fault);
     if (rv == 0 && pin != NULL)
@@ -203,14 +213,13 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
 {
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
-    const bool pins_keys = rv == 0 && expect != NULL;
 
-    if (pins_keys)
+    if (rv == 0 && expect != NULL)
         rv = files_check_covered(&f, component, err);
     if (rv == 0)
         rv = coa_file_locate(&f, path, files_disk(), mkf_fault(err));
     if (rv == 0)
-        rv = files_bind(a, ret, &f, component, pin, pins_keys, mkf_fault(err));
+        rv = files_bind(a, ret, &f, component, pin, expect, mkf_fault(err));
     coa_coalition_file_done(&f);
     return rv;
 }

@@ -29,16 +29,20 @@ static int tickets_address(struct mkf_agent *a, struct mk_ticket_request *io,
     return rv;
 }
 
-int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *component,
-                       const char *scope, uint64_t life_s, uint32_t timeout_ms,
-                       struct mkf_bytes *ret, char *err)
+int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
+                       const char *component, const char *scope, uint64_t life_s,
+                       uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
 {
     struct mk_ticket_request r = {.life_s = life_s};
     struct coa_coalition_file file;
     struct mk_claims c = {0};
     struct mk_buf ticket = {0}; /* not a->lent, which other threads may use during the wait */
-    int rv = mkf_open_file(&file, path, err);
+    int rv = mkf_file_open(&file, path, expect, err);
 
+    if (rv == 0 && !mkf_believes_issuers(&file, expect))
+        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
+                      "the expected value does not cover the ticket issuer; ask the operator for "
+                      "the pin that `coalition handshake` prints now");
     if (rv == 0)
         rv = mk_scope_parse(&c, mk_str_of(scope), mkf_fault(err));
     r.read = c.read;

@@ -151,7 +151,7 @@ _SIGNATURES = {
     'atlas_publish': (c_int, [_A, _S, _S, c_size_t, c_uint32, _S]),
     'atlas_set_operator': (c_int, [_A, _S, _S, _S, c_uint32, _S]),
     'atlas_directory_check': (c_int, [_S, c_size_t, _S, POINTER(Bytes), _S]),
-    'ticket_request': (c_int, [_A, _S, _S, _S, c_uint64, c_uint32, POINTER(Bytes), _S]),
+    'ticket_request': (c_int, [_A, _S, _S, _S, _S, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'bind_file': (c_int, [_A, POINTER(_A), _S, _S, _S, _S]),
     'bind': (c_int, [_A, POINTER(_A), _S, _S, _S, _S, POINTER(_S), c_size_t, c_uint8, c_uint64,
                      _S]),

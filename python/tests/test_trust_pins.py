@@ -1,5 +1,6 @@
 """Under a trust fingerprint, no key is used that it does not cover."""
 import contextlib
+import json
 import re
 import tempfile
 import unittest
@@ -9,7 +10,7 @@ from committee import free_port
 import program
 
 import coalition
-from coalition import MosaikError, chronicle, signer, zipnet
+from coalition import MosaikError, chronicle, signer, tickets, zipnet
 
 ORGANISMS = Path(__file__).resolve().parents[2] / 'organisms'
 HEAD = 'schema_version = 1\ninstance_name = "far"\n'
@@ -70,6 +71,31 @@ class Pins(unittest.TestCase):
         self.assertEqual(program.run('mcp', 'far.toml', '--expect', pin)[0], 0)
         self.assertIn('two rosters', program.run('get', 'far.toml', '--map', 'none')[2])
         self.assertNotIn('two rosters', program.run('get', 'far.toml', '--map', 'none', '--expect', pin)[2])
+
+    def test_the_handshakes_pin_covers_the_issuers(self):
+        def published(text):
+            trust = self.pin(text)
+            return json.loads(program.run('handshake', 'far.toml', '-o', 'site', '--json')[1])['pin'], trust
+
+        def clause(keys):
+            return f'{{ require = "issuer", root = "{"ab" * 32}", {keys.strip()} }}'
+
+        chronicle, own, foreign = committee(), committee(), committee()
+        text = (f'[chronicle]\ninstance = "default"\nacl = [{clause(foreign)}]\n{chronicle}'
+                f'[ticket_issuer]\nname = "default"\nacl = []\n{own}')
+        pin, trust = published(text)
+        with self.refused():
+            tickets.request(self.agent, 'site', 'chronicle', expect=trust)
+        self.agent.bind_file('site', 'chronicle', expect=pin)
+        for keys in own, foreign:
+            self.assertEqual(self.pin(text.replace(keys.strip(), committee().strip())), trust)
+            with self.assertRaisesRegex(MosaikError, 'does not have the expected pin'):
+                tickets.request(self.agent, 'far.toml', 'chronicle', expect=pin)
+            with self.assertRaisesRegex(MosaikError, 'two rosters'):  # so the agent has believed the pinned ones
+                self.agent.bind_file('far.toml', 'chronicle')
+        pin, _ = published(text.replace('acl = []', f'acl = [{clause(committee())}]'))
+        self.assertIn('two rosters', program.run('mcp', 'far.toml', '--expect', pin)[2])
+        self.assertIn('two rosters', program.run('get', 'far.toml', '--map', 'none', '--expect', pin)[2])
 
     def test_commands_fetch_no_config(self):
         pin = self.pin(f'[[organism]]\nrole = "birds"\nstable_id = "{"ab" * 32}"\noperator = "{peer()}"\n{committee()}')

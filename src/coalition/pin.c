@@ -3,12 +3,14 @@
 #include "coalition/referenced.h"
 
 #include <coalition/bind.h>
+#include <internal/cleanup.h>
 #include <internal/pin.h>
 #include <mosaik/text.h>
 
 #define PIN_ANCHORS_MAX 4096u
 #define PIN_CLIENT_DOMAIN "coalition.client.v1"
 #define PIN_FULL_DOMAIN "coalition.full.v1"
+#define PIN_ISSUERS_DOMAIN "coalition.issuers.v1"
 
 MK_STRUCT_DEFINE(coa_trust_founding, "TrustFounding", COA_TRUST_FOUNDING_TABLE)
 MK_OPTION_DEFINE(coa_trust_opt_founding, coa_trust_founding)
@@ -153,6 +155,35 @@ static struct mk_id pin_full_fingerprint(const struct mk_id *client,
     return fingerprint;
 }
 
+static void pin_put_issuer(struct mk_buf *out, const struct coa_foreign_issuer *x)
+{
+    mk_encode(out, &mk_id_type, &x->root);
+    mk_encode(out, &mk_opt_peer_type, &x->operator);
+    mk_encode(out, &mk_trust_type, &x->trust);
+    mk_put_varint(out, x->committee.n);
+    for (size_t i = 0; i < x->committee.n; i++)
+        mk_encode(out, &mk_peer_type, &x->committee.v[i].peer);
+}
+
+/* It must cover all that coa_know_issuers() takes from the file. */
+static struct mk_id pin_add_issuers(const struct mk_id *pin, const struct coa_coalition_file *f,
+                                    const struct coa_coalition_ids *ids)
+{
+    MK_AUTO_BUF(preimage);
+
+    if (f->config.ticket_issuer == NULL && f->foreign.n == 0)
+        return *pin;
+    mk_buf_put_str(&preimage, PIN_ISSUERS_DOMAIN);
+    mk_encode(&preimage, &mk_id_type, pin);
+    if (f->config.ticket_issuer != NULL)
+        pin_put_issuer(&preimage, &(struct coa_foreign_issuer){.root = ids->tickets_root,
+                                                               .committee = f->issuer.committee,
+                                                               .trust = f->issuer.trust});
+    for (size_t i = 0; i < f->foreign.n; i++)
+        pin_put_issuer(&preimage, &f->foreign.v[i]);
+    return mk_hash(mk_buf_bytes(&preimage));
+}
+
 /* The reference that a build with the service has for a member that this one cannot bind. */
 static void pin_complete(struct mk_reference *io, const struct coa_coalition_file *f, size_t i,
                          struct mk_arena *a)
@@ -186,7 +217,9 @@ static size_t pin_components(const struct coa_coalition_file *f,
     return n;
 }
 
-bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
+/* *ret_issuerless is the full fingerprint before the issuers are added, which users have stored. */
+static bool pin_compute(const struct coa_coalition_file *f, struct coa_pins *ret,
+                        struct mk_id *ret_issuerless)
 {
     struct coa_trust_anchors anchors;
     struct coa_coalition_ids ids;
@@ -200,18 +233,26 @@ bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
     if (anchors.n > 0) {
         ret->trust = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
         ret->client = pin_client_fingerprint(&ret->trust, all, n);
-        ret->full = pin_full_fingerprint(&ret->client, all, n);
+        *ret_issuerless = pin_full_fingerprint(&ret->client, all, n);
+        ret->full = pin_add_issuers(ret_issuerless, f, &ids);
     }
     mk_arena_done(&a);
     return anchors.n > 0;
 }
 
+bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
+{
+    return pin_compute(f, ret, &(struct mk_id){});
+}
+
 bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
 {
+    struct mk_id issuerless;
     struct coa_pins own;
 
-    return coa_file_pins(f, &own) &&
-           (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client) || mk_id_eq(pin, &own.full));
+    return pin_compute(f, &own, &issuerless) &&
+           (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client) || mk_id_eq(pin, &issuerless) ||
+            mk_id_eq(pin, &own.full));
 }
 
 static void pin_refuse_defaults(const struct coa_coalition_file *f)
@@ -230,11 +271,12 @@ static void pin_refuse_defaults(const struct coa_coalition_file *f)
 
 enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
 {
+    struct mk_id issuerless;
     struct coa_pins own;
 
-    if (!coa_file_pins(f, &own))
+    if (!pin_compute(f, &own, &issuerless))
         return COA_PIN_NONE;
-    if (mk_id_eq(pin, &own.full))
+    if (mk_id_eq(pin, &own.full) || mk_id_eq(pin, &issuerless))
         return COA_PIN_CLIENT;
     if (!mk_id_eq(pin, &own.client))
         return mk_id_eq(pin, &own.trust) ? COA_PIN_TRUST : COA_PIN_NONE;

@@ -62,8 +62,9 @@ def requests(folder):
         refused(1, 'was revoked', *request('ann'))
         assert 'atlas  revoked' in run('tickets', 'list', *operator, '--sub', ann)[1]
         with coalition.Agent(key=secret) as agent:
-            agent.renew([tickets.request(agent, up.dir, 'atlas', scope='read', timeout=PATIENCE)])
-            assert len(Atlas(agent.bind_file(up.dir, 'atlas'), timeout=PATIENCE).cards()) == 1
+            pin = facts('handshake', up.file, '-o', f'{folder}/site')['pin']
+            agent.renew([tickets.request(agent, f'{folder}/site', 'atlas', scope='read', expect=pin, timeout=PATIENCE)])
+            assert len(Atlas(agent.bind_file(up.dir, 'atlas', expect=pin), timeout=PATIENCE).cards()) == 1
 
 
 def under_up(folder):

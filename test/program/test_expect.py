@@ -28,7 +28,7 @@ GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these 
 EXEMPT = {
     'its operator names a file of its own': ['up', 'deploy', 'rotate', 'upgrade', 'retire', 'bridge sweep', 'bridge retire',
                                              'searcher promote'],
-    'no fingerprint covers ticket issuers': ['tickets request', 'tickets issue', 'tickets list', 'tickets revoke', 'tickets show'],
+    'it gives or gets a ticket, which each host checks against its own file': ['tickets request', 'tickets issue', 'tickets list', 'tickets revoke', 'tickets show'],
     'it uses the file in an agent directory': ['artifact put', 'artifact get', 'artifact rm'],
     'it reads no handshake': ['stream publish', 'check card'],
     "it pins a society's fingerprint, which covers the founder": ['agent join', 'agent follow', 'society host'],
