@@ -47,7 +47,7 @@ MORE = '''
 # It leaves a trace wherever it runs, and does not start as a node that has a file `broken`.
 FIRST = '''
 open(os.path.join({folder!r}, 'ran'), 'a').write(__file__ + '\\n')
-if sys.argv[1:2] == ['node'] and os.path.exists(os.path.join(sys.argv[2], 'broken')):
+if '--unsupervised' in sys.argv and any(os.path.exists(os.path.join(word, 'broken')) for word in sys.argv):
     sys.exit('it is broken here')
 '''
 

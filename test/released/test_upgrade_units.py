@@ -41,6 +41,15 @@ class Visits(Organism):
 assert mosaik.organism.Organism is Organism
 Visits.main()
 '''
+# As a node it first takes its parent with it, which has the old script's environment, and then only fails.
+BROKEN = VISITS.replace('import mosaik\n', '''import os, sys
+if '--unsupervised' in sys.argv:
+    if not os.path.exists(mark := os.path.join(os.environ['HOME'], 'crashed')):
+        open(mark, 'w').close()
+        os.kill(os.getppid(), 9)
+    sys.exit('it is broken here')
+''').replace('assert mosaik.organism.Organism is Organism\n', '').replace('mosaik', 'coalition').replace(
+    '(Organism):', '(Organism, revision=1):')
 
 
 class Machine:
@@ -154,8 +163,8 @@ def node(folder):
 
 
 def first_name(folder):
-    """so does a node whose copy of a Python organism says `import mosaik`"""
-    totals = iter(range(1, 4))
+    """so does a node whose copy of a Python organism says `import mosaik`, which it also returns to after a failed upgrade"""
+    totals = iter(range(1, 5))
 
     def works():
         assert m.does('call', 'node', 'add', '{"name": "a"}', '--key', 'own.key', *WAIT) == f'{next(totals)}\n'
@@ -164,6 +173,11 @@ def first_name(folder):
         started = m.found(write(folder, 'visits.py', VISITS), '--program', 'visits.py')
         works()
         m.crash_and_reboot(started, works)
+        with m.starts_again():
+            subprocess.run([m.program, 'upgrade', 'node', write(folder, 'broken.py', BROKEN), '--yes', '--timeout', '5'],
+                           cwd=folder, env=m.env)
+        assert (m.folder / 'crashed').exists()
+        works()
 
 
 main(society, node, first_name)

@@ -5,6 +5,7 @@
  * start the previous program. A child that wants to switch again only ends with LAUNCH_AGAIN. */
 #include "known_services.h"
 #include "native.h"
+#include "past/past.h"
 #include "project.h"
 #include "self.h"
 #include "target.h"
@@ -134,7 +135,8 @@ static int launch_supervise(const char *config, struct program_words command)
         status = project_set_program(config, argv,
                                      words_count(argv) - words_count(launch_arguments(&a)));
         if (status == 0 || is_fallback)
-            status = launch_run(config, argv);
+            status = launch_run(config, words_join(&a, (const char *const[]){argv[0], NULL},
+                                                   past_script_words(&a, config, argv + 1)));
         if (launch_stops || !launch_is_trial(&s, config, &a) ||
             (is_fallback && status != LAUNCH_AGAIN))
             break;
