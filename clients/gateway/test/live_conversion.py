@@ -43,6 +43,12 @@ def joined(team):
 def mandates(team):
     """an old mandate gets the permission that it implied, once, and keeps its comments"""
     bob, file = team.bob, team.bob.home / 'mandate.toml'
+    for invalid in MAY + '[', MAY + 'say = "often"\n':
+        make_old(bob, invalid)
+        assert 'mandate.toml' in run('agent', 'run', bob.home, '--background').err
+        assert file.read_text() == invalid and not (bob.home / 'format').exists()
+        file.write_text(MAY)
+        bob.do(team.folder, 'update_task', team.task, '--note', 'Repaired')
     for old, rate in ((MAY.replace('"9/h"', '"confirm 9/h"'), 'confirm 99/h'), (MAY + 'update_task = "0/h"\n', '0/h'), (MAY.replace('"9/h"', '"0/h"'), None),
                       ('may = { post_task = "5/m", review_task = "1/d" } # short\n', '5/m'), ('compatibility = "0.2"\n' + MAY, '99/h')):
         make_old(bob, old)
