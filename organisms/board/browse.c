@@ -277,9 +277,12 @@ static struct board_names browse_after(const struct board_copy *c, const struct 
 
 static struct board_row browse_row(const struct board_copy *c, const struct board_card *card)
 {
+    const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
+    const bool withheld = board_copy_stage(c, card) != stage;
+
     return (struct board_row){browse_name(c->arena, board_name(&card->id, card->name_bytes)),
                               card->id,
-                              mk_str_of(board_stage_names[board_stage_at(card, c->now_ms)]),
+                              mk_str_of(withheld ? BOARD_WITHHELD : board_stage_names[stage]),
                               card->author,
                               card->worker,
                               card->fence,
@@ -348,12 +351,13 @@ static int browse_filter(struct coa_tool *t, struct board_filter *ret)
                                  .after = mk_str_of(coa_tool_word_or(t, "--after", "")),
                                  .limit = mk_max(limit, 1)};
     if (board_filter_by_word(ret, mk_str_of(coa_tool_word_or(t, "--state", "open")),
-                             key != NULL ? &key->peer : NULL) &&
-        !ret->only_withheld)
+                             key != NULL ? &key->peer : NULL)) {
+        ret->omits_withheld = ret->stages == BOARD_STAGE(Blocked) && !ret->only_withheld;
         return 0;
+    }
     return coa_tool_misuse(t,
-                           "--state: open, ready, blocked, held, review, done, failed, cancelled "
-                           "or all; with --key also mine or posted");
+                           "--state: open, ready, blocked, withheld, held, review, done, failed, "
+                           "cancelled or all; with --key also mine or posted");
 }
 
 int board_browse_list(struct coa_tool *t)
@@ -371,9 +375,11 @@ int board_browse_list(struct coa_tool *t)
     rv = browse_open(&b, t, bond);
     if (rv != 0)
         return browse_close(&b, rv);
-    do
+    do {
+        /* A family keeps its first error, so each attempt has a new one. */
+        b.copy.family = b.copy.get != NULL ? board_copy_family(&b.copy) : NULL;
         rv = board_fetch_list(&b.archive, &page, &f);
-    while (browse_again(&b, rv));
+    } while (browse_again(&b, rv));
     if (rv == 0)
         browse_say(&b, &page);
     else if (rv == MK_EINVALID)

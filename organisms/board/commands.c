@@ -390,8 +390,8 @@ static const char *const options[] = {
     NULL};
 
 static const char *const list_options[] = {
-    "--state: open (default), ready, blocked, held, review, done, failed, cancelled, all; with "
-    "--key also mine, posted",
+    "--state: open (default), ready, blocked, withheld, held, review, done, failed, cancelled, "
+    "all; with --key also mine, posted",
     "--tag: Only tasks with this tag", "--limit: Tasks on a page (default: 100)",
     "--after: Continue where the previous page ended", NULL};
 

@@ -253,6 +253,10 @@ def commands(up, _):
     page = board('list', '--state', 'posted', '--limit', '1')
     assert (page['total'], page['tasks'][0]['task'], page['tasks'][0]['state']) == (2, second, 'ready')
     assert board('list', '--state', 'posted', '--after', page['next'])['tasks'][0]['task'] == first
+    later = 't-' + board('post', '--body', 'later', '--tag', 'deferred')['task'][:8]
+    for state, rows in ('withheld', [(later, 'withheld')]), ('ready', [(second, 'ready')]), ('blocked', []):
+        assert [(row['task'], row['state']) for row in board('list', '--state', state)['tasks']] == rows
+    board('cancel', '--task', later)
     for wrong in ('list', '--state', 'mine'), ('show', '--task', 't-00000000'), ('claim', '--for', '9h', '--key', up.key):
         assert run('board', wrong[0], up.file, 'board', *wrong[1:], *WAIT)[0] != 0
 
