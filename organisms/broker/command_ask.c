@@ -95,6 +95,7 @@ static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
     for (size_t i = 0; o->tag == broker_outcome_Split && i < BROKER_WORKERS_MAX; i++)
         if (ask->replies[i].some)
             texts[asked.texts.n++] = broker_text_of(&ask->replies[i].text);
+    b->tool->reports = true;
     if (b->tool->json)
         coa_tool_say(b->tool, &broker_asked_type, &asked);
     else if (asked.text.some)

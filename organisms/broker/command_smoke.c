@@ -370,6 +370,7 @@ static int smoke_run(struct broker_tool *b, void *smoke)
         s->figures.p50_ms = timed[s->finished / 2].took_ms;
         s->figures.p99_ms = timed[s->finished * 99 / 100].took_ms;
     }
+    b->tool->reports = true;
     coa_tool_say(b->tool, &broker_figures_type, &s->figures);
     return smoke_judge(s);
 }

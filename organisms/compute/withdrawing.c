@@ -88,6 +88,7 @@ int compute_tool_withdraw(struct coa_tool *t)
     mk_buf_done(&w.ids);
     if (status != 0)
         return status;
+    t->reports = true;
     coa_tool_say(t, &compute_withdrawn_type, &w.sum);
     if (named && w.sum.granted > 0)
         return coa_tool_error(

@@ -4,6 +4,7 @@
   live_compute.py PROGRAM
 """
 import glob
+import json
 import os
 import re
 import select
@@ -122,6 +123,8 @@ def withdraws(up, seller, buyer):
         long, = until(lambda: waiting(76), 'the request')
         assert 'signer' in failure(coalition.Refused, lambda: seller.withdraw(long))
         assert ask('compute', 'withdraw', up.file, long, '--key', up.key)['withdrawn'] == 1
+        report = json.loads(run('compute', 'withdraw', up.file, 'ab' * 32, '--key', up.key, '--json')[1])
+        assert report['unknown'] == 1 and 'error' in report, report
         grant = buyer.submit_and_await(JOB, 73, wait=PATIENCE, schemes=['own.v1'])['grant']
         assert not buyer.withdraw(grant['request_id'])
     assert phase(closed) == phase(long) == 'expired'
