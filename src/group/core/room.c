@@ -2,6 +2,7 @@
 #include "group/core/room.h"
 
 #include "collections/trim.h"
+#include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 
@@ -153,8 +154,15 @@ bool mk_group_has_withdrawn(const struct mk_group *g, char out[MK_REASON_MAX])
 
 bool mk_group_refuses_readers(const struct mk_group *g, char out[MK_REASON_MAX])
 {
-    if (!mk_group_may(g, MK_SERVE)) {
-        (void)snprintf(out, MK_REASON_MAX, MK_MIGRATING);
+    struct mk_fault why;
+
+    /* A member that restarts can be below the floor only because it has no quorum to commit with.
+     */
+    if (mk_group_check_serves(g, &why) != 0) {
+        (void)snprintf(out, MK_REASON_MAX, "%.255s",
+                       mk_order_is(g, MK_ORDER_AVAILABLE)
+                           ? why.text
+                           : "this member waits for a quorum of its committee");
         return true;
     }
     return g->reseat.roster.peers.n > 1 && mk_group_has_withdrawn(g, out);

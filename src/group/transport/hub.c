@@ -3,8 +3,10 @@
  * refused by name, so that a misconfigured peer sees what differs. */
 #include "group/transport/hub.h"
 
+#include "group/core/admission.h"
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
+#include "group/core/restraints.h"
 #include "group/core/room.h"
 #include "group/raft/raft.h"
 #include "group/readers/serve.h"
@@ -14,6 +16,8 @@
 #include "group/snapshots/snapshots.h"
 #include "group/transport/transport.h"
 #include "group/upkeep/comeback.h"
+
+#include <internal/cause.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -259,6 +263,26 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
     return close;
 }
 
+/* A refusal by the ACL outlasts the wait for the floor, so the reader hears that one first. */
+static unsigned hub_accept_reader(struct mk_group *g, struct mk_conv *c,
+                                  const struct mk_surface_hello *hello, char detail[MK_REASON_MAX])
+{
+    const struct mk_bearer bearer = {*mk_link_peer(c->link), hello->tickets.v, hello->tickets.n,
+                                     MK_SOME_SURFACE};
+    struct mk_verdict verdict;
+
+    if (!mk_group_refuses_readers(g, detail))
+        return mk_serve_accept(g->serve, c, hello, detail);
+    if (mk_group_may(g, MK_SERVE))
+        return MK_CLOSE_NOT_READY;
+    mk_group_judge(g, &verdict, &bearer, MK_SCOPE_READ);
+    if (verdict.admitted || verdict.pending)
+        return MK_CLOSE_NOT_READY;
+    (void)snprintf(detail, MK_REASON_MAX, "%.250s", verdict.reason);
+    mk_conv_set_cause(c, mk_verdict_tag(&verdict));
+    return MK_CLOSE_REFUSED;
+}
+
 static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                                    char detail[MK_REASON_MAX])
 {
@@ -276,10 +300,10 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
         close = mk_serve_accept(r->serve, c, &hello, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
         close = hub_accept_other(h, c, &hello.deployment, &hello.stable_id, &hello, detail);
-    else if (hub_is_outside(g, detail) || mk_group_refuses_readers(g, detail))
+    else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
-        close = mk_serve_accept(g->serve, c, &hello, detail);
+        close = hub_accept_reader(g, c, &hello, detail);
     mk_arena_done(&arena);
     return close;
 }
