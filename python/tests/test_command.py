@@ -89,7 +89,10 @@ class Command(unittest.TestCase):
         self.assertIn(ran.returncode, (0, 1), ran.stderr)
         if ran.returncode == 1:
             self.assertIn('the committee proved it', ran.stderr)
-        return {k: v for k, v in json.loads(ran.stdout).items() if k != 'version'} if ran.returncode == 0 else None
+            return None
+        entry = json.loads(ran.stdout)
+        del entry['version'], entry['time_ms']
+        return entry
 
     def test_map(self):
         self.assertTrue(self.write('map', 'words', 'put', 'a', 'eins', 'b', 'zwei')['changed'])

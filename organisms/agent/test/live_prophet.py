@@ -130,7 +130,8 @@ def agrees_with(path, name, days):
     assert (stated['renewing'], stated['never renewing']) == (model(days, True), model(days, False))
     with scratch() as folder:
         file = make_home(folder)[0] / 'agent.toml'
-        text = file.read_text()
+        # The vectors' agent has no ACL. A new one lists its random key there, and the id covers that.
+        text = ''.join(line for line in file.read_text().splitlines(True) if not line.startswith(('acl = ', 'public = ')))
         for step in stated['chain']['deployments']:
             file.write_text(text.replace('half = 30, order = 0', 'order = {order}, half = {half}'.format(**step)))
             assert coalition.fingerprint(file) == step['organism_id']

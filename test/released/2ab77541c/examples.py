@@ -33,8 +33,12 @@ def example(name, program=PROGRAM, **variables):
     folder = Path(tempfile.mkdtemp(dir=SCRATCH.name))
     shutil.copytree(pristine('examples') / name, folder, dirs_exist_ok=True)
     (folder / 'here').mkdir(exist_ok=True)
-    for text in folder.glob('*.md'):  # the upgrade step: a new handshake has one pin
-        text.write_text(text.read_text(encoding='utf-8').replace('client_fingerprint', 'pin'), encoding='utf-8')
+    for file in folder.glob('*.md'):
+        text = file.read_text(encoding='utf-8')
+        text = text.replace('client_fingerprint', 'pin')  # the upgrade step: a new handshake has one pin
+        # 0.7.0 listed a call as `Vote` only in a pipe. A terminal got this, which a pipe now gets too.
+        text = text.replace('```text\nVote\n', '```text\ncommand vote {option:str} -> u64\n')
+        file.write_text(text, encoding='utf-8')
     with environment():
         page = run_page.Page(str(folder), [program])
     page.env |= {'SOURCE': str(pristine('examples') / 'source'), **variables}
@@ -90,8 +94,9 @@ def integrate():
     """shell, Python, HTTP and MCP: a handshake's clients"""
     need('curl')
     with example('integrate') as (here, follow):
-        page = here.parent / 'mcp.md'  # the upgrade step: a suggested mandate asks before commands
-        page.write_text(page.read_text(encoding='utf-8').replace('--mandate 60/h', '--mandate 60/h --allow-commands'), encoding='utf-8')
+        page = here.parent / 'mcp.md'  # the upgrade steps: a new agent is private, and a suggested mandate asks before commands
+        text = page.read_text(encoding='utf-8').replace(' --private', '')
+        page.write_text(text.replace('--mandate 60/h', '--mandate 60/h --allow-commands'), encoding='utf-8')
         follow('page.md', 'mcp.md')
 
 
@@ -131,7 +136,10 @@ def services():
     """shell, C, Python, MCP and A2A: clients of the included services"""
     need('curl')
     run_c('integrators')
-    run('agents')
+    with example('agents') as (here, follow):
+        page = here.parent / 'page.md'  # the upgrade step: an agent that others enrol is public
+        page.write_text(page.read_text(encoding='utf-8').replace('-o scout', '-o scout --public'), encoding='utf-8')
+        follow('page.md')
 
 
 def javascript():
