@@ -96,15 +96,16 @@ static bool committees_ask(struct rotation *r, struct rotation_view *v, struct m
 }
 
 /* A rotation asks dozens of times, and would wait for an absent host each time. A repeated question
- * gets the whole time, in case that host is needed. */
-static void committees_look(struct rotation *r, struct rotation_view *v, struct mk_survey *survey,
+ * gets the whole time, in case that host is needed. Returns whether a member has become absent. */
+static bool committees_look(struct rotation *r, struct rotation_view *v, struct mk_survey *survey,
                             uint32_t left_ms, bool thorough)
 {
     const uint32_t ms = (uint32_t)mk_min(left_ms / 2, COMMITTEES_ASK_MS);
+    bool has_lost = false;
 
     if (thorough || r->n_absent == 0 ||
         committees_ask(r, v, survey, (uint32_t)mk_min(ms, COMMITTEES_GLANCE_MS)))
-        committees_ask(r, v, survey, ms);
+        has_lost = committees_ask(r, v, survey, ms) && ms == COMMITTEES_ASK_MS;
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
         const struct mk_peer_status *node = mk_survey_status(survey, 0, i);
@@ -127,6 +128,7 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
             v->n_marked += mk_peer_has_freed(node, &v->of->deployment);
     }
     v->marked = v->n_marked > 0;
+    return has_lost;
 }
 
 static uint32_t committees_left_ms(const struct rotation *r, uint64_t deadline_ns)
@@ -147,9 +149,12 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
     mk_survey_add(survey, of);
     for (;;) {
         struct rotation_view v = {of, survey};
+        const uint64_t asked_ns = mk_now(r->o->loop);
 
-        committees_look(r, &v, survey, committees_left_ms(r, deadline),
-                        pause_ms >= COMMITTEES_AGAIN_MAX_MS);
+        /* A question fails at once if its link breaks, so the member gets the rest of its time. */
+        if (committees_look(r, &v, survey, committees_left_ms(r, deadline),
+                            pause_ms >= COMMITTEES_AGAIN_MAX_MS))
+            relinked_ns = mk_max(relinked_ns, asked_ns + COMMITTEES_ASK_MS * MK_MS);
         /* Our own links return one by one, and a member that still has followers may be last. */
         if (was_cut_off)
             relinked_ns = mk_now(r->o->loop) + COMMITTEES_ASK_MS * MK_MS;
