@@ -52,6 +52,13 @@ static bool has_taken(void *arg)
     return stats(x->c, x->i).taken >= x->bytes;
 }
 
+static bool has_finished_taking(void *arg)
+{
+    struct fetch *x = arg;
+
+    return has_taken(x) && cluster_group(x->c, x->i)->snap_take.running == NULL;
+}
+
 static void write_some(struct cluster *c, unsigned n)
 {
     char key[16], value[16];
@@ -84,7 +91,8 @@ static struct cluster *ready(uint64_t seed)
     return c;
 }
 
-/* A member is away until the others have a snapshot of many chunks, and no log from before it. */
+/* A member is away until the others have a snapshot of many chunks, and no log from before it.
+ * No newer one is being written, which would replace it between two attempts to fetch it. */
 static struct fetch away(struct cluster *c)
 {
     struct fetch x = {c, cluster_follower(c), 0};
@@ -94,7 +102,7 @@ static struct fetch away(struct cluster *c)
     bulk(c, 0, BULKS);
     leader.bytes = stats(c, leader.i).taken + 1;
     write_some(c, 100);
-    assert_true(world_run_until(c->w, has_taken, &leader, 20000));
+    assert_true(world_run_until(c->w, has_finished_taking, &leader, 20000));
     assert_int_equal(cluster_leader(c), (int)leader.i);
     return x;
 }
