@@ -270,15 +270,20 @@ static struct mk_exhibit third_commit(void)
     return last;
 }
 
-/* As if a liar had logged its command before any member proposed a revision. */
+/* As if a liar had logged its command before any member proposed a revision. Only a stored log has
+ * such an entry, so the machine must do without its baseline here. */
 static void test_the_frame_observes_nothing_at_revision_0(void **state)
 {
+    static struct mk_machine_ops ops[MEMBERS];
     const struct mk_exhibit last = third_commit();
     const struct span_command observe = {span_command_Observe,
                                          .u.observe.pointers = {&last.pointer, 1}};
 
     (void)state;
     for (unsigned i = 0; i < MEMBERS; i++) {
+        ops[i] = *host(i)->machine->ops;
+        ops[i].baseline = 0;
+        host(i)->machine->ops = &ops[i];
         host(i)->machine->revision = 0;
         host(i)->group->level.propose_ns = host(i)->group->stating.claim_ns = UINT64_MAX;
     }

@@ -227,8 +227,6 @@ static void test_a_flooding_caller_delays_only_itself(void **state)
 {
     (void)state;
     for (uint64_t seed = 0; seed < 4; seed++) {
-        if (seed % 2 == 1 && !world_uses_simplex())
-            continue; /* those members are of release 0.5.0's protocol */
         begin((struct cluster_options){.seed = 9520 + seed});
         flood(caller(), seed < 2 ? SLOW : REFUSES, 300);
         world_run(scene.c->w, 15000);

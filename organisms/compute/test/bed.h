@@ -33,7 +33,6 @@ void test_a_leader_that_leaves_out_work_is_replaced(void **state);
 void test_an_almanac_is_the_clock(void **state);
 void test_top_up_leaves_no_gap_and_backs_off(void **state);
 void test_top_up_ignores_a_wrong_clock(void **state);
-void test_a_renter_does_without_revision_1(void **state);
 void test_required_needs_cannot_be_left_out(void **state);
 void test_under_majority_trust_no_needs_can_be_left_out(void **state);
 void test_closing_withdraws_the_request(void **state);

@@ -255,7 +255,6 @@ int main(void)
         cmocka_unit_test(test_an_almanac_is_the_clock),
         cmocka_unit_test(test_top_up_leaves_no_gap_and_backs_off),
         cmocka_unit_test(test_top_up_ignores_a_wrong_clock),
-        cmocka_unit_test(test_a_renter_does_without_revision_1),
         cmocka_unit_test(test_required_needs_cannot_be_left_out),
         cmocka_unit_test(test_under_majority_trust_no_needs_can_be_left_out),
         cmocka_unit_test(test_closing_withdraws_the_request),

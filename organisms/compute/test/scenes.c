@@ -383,53 +383,6 @@ void test_top_up_leaves_no_gap_and_backs_off(void **state)
     scene_close();
 }
 
-/* The machine as a build without revisions has it. */
-static int scene_unrevised_machine(struct mk_machine **ret, const struct coa_start *s,
-                                   struct mk_fault *reterr)
-{
-    static struct mk_machine_ops ops;
-    int rv = compute_service.machine(ret, s, reterr);
-
-    assert_int_equal(rv, 0);
-    ops = *(*ret)->ops;
-    ops.revision = 0;
-    (*ret)->ops = &ops;
-    return 0;
-}
-
-void test_a_renter_does_without_revision_1(void **state)
-{
-    struct coa_service unrevised = compute_service;
-    struct compute_renter *renters[3];
-    struct tally tally = {0};
-
-    (void)state;
-    unrevised.machine = scene_unrevised_machine;
-    w = world_new(1);
-    c = sim_committee_open(w, &(struct sim_committee_options){&unrevised});
-    bed_module = c->reference.deployment;
-    world_run(w, 4000);
-    SEND(bed_card(1, 2, 1, scene_now()));
-    for (unsigned required = 0; required < MK_COUNT(renters); required++) {
-        renters[required] = scene_rent(&tally, 0);
-        assert_int_equal(compute_renter_need(renters[required],
-                                             &(struct compute_needs){{&MK_STR("direct.v1"), 1}},
-                                             required == 1, NULL),
-                         0);
-        assert_int_equal(compute_renter_limit(renters[required],
-                                              &(struct compute_limits){{true, 9}}, required == 2,
-                                              NULL),
-                         0);
-    }
-    world_run(w, 5000);
-    assert_int_equal(tally.asked, 3);
-    assert_int_equal(tally.granted, 1);
-    assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_REQUESTS), 1);
-    for (size_t i = 0; i < MK_COUNT(renters); i++)
-        compute_renter_close(renters[i]);
-    scene_close();
-}
-
 /* revision.c shows that a request with such a nonce is refused without its needs. */
 static void scene_expect_bound_needs(bool required)
 {

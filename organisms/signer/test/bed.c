@@ -83,6 +83,13 @@ static int bed_apply(struct mk_machine *base, struct mk_apply *a, struct mk_byte
     return rv;
 }
 
+void bed_undo_revisions(void)
+{
+    own.cheating.baseline = 0;
+    for (unsigned i = 1; i <= bed.n; i++)
+        bed_machine(i)->base.machine.revision = 0;
+}
+
 static void bed_intercept(struct mk_machine *m)
 {
     if (m->ops == &own.cheating)

@@ -68,6 +68,8 @@ unsigned bed_size(unsigned usual, unsigned thorough);
 /** The signer's, or the twin's before that; NULL while the node is down. */
 struct signer_driver *bed_driver(unsigned node);
 struct signer_machine *bed_machine(unsigned node);
+/** Has the members serve at revision 0, whose rules otherwise only replay a stored log. */
+void bed_undo_revisions(void);
 /** Runs the world until the expression holds. */
 #define BED_AWAIT(holds)                                                   \
     for (uint64_t until_ = world_time(bed.w) + BED_PATIENCE_MS; !(holds);) \

@@ -418,8 +418,7 @@ static void test_revision_0_knows_no_chain(void **state)
     (void)state;
     bed_start(VALIDATOR, 4);
     assert_int_equal(sign_other(1, SIGNER_DOMAIN_PAYLOAD_VOTE), 0);
-    for (unsigned i = 1; i <= bed.n; i++)
-        bed_machine(i)->base.machine.revision = 0;
+    bed_undo_revisions();
     BED_REFUSED(bed_order(chain_from_now()), "unknown variant");
     BED_REFUSED(sign_other(1, SIGNER_DOMAIN_PAYLOAD_VOTE), "domain:");
 }

@@ -95,16 +95,6 @@ static void test_requests_and_partials_share_signatures(void **state)
     share_signatures(BED_BLS);
 }
 
-static void test_revision_0_gets_a_signature_for_each(void **state)
-{
-    (void)state;
-    start(BED_SCHNORR);
-    for (unsigned i = 1; i <= bed.n; i++)
-        bed_machine(i)->base.machine.revision = 0;
-    sign_and_count();
-    assert_int_equal(leaves + many, 0);
-}
-
 static int send_leaf(struct signer_request r, struct signer_path path)
 {
     return bed_send((struct signer_command){signer_command_LeafRequest, .u.leaf = {r, path}});
@@ -192,7 +182,6 @@ static void test_a_changed_partial_among_many_frames_nobody(void **state)
 
 const struct CMUnitTest together_tests[] = {
     cmocka_unit_test(test_requests_and_partials_share_signatures),
-    cmocka_unit_test(test_revision_0_gets_a_signature_for_each),
     cmocka_unit_test(test_a_shared_signature_covers_only_its_requests),
     cmocka_unit_test(test_members_verify_each_leaf_themselves),
     cmocka_unit_test(test_a_wrong_partial_among_many_names_its_holder),
