@@ -35,7 +35,8 @@ bool fuzz_command_line(const uint8_t *p, size_t n)
         FUZZ_CHECK(!line.options_ended || a.kind == ARGUMENT_POSITIONAL);
         if (a.kind == ARGUMENT_OPTION && a.option->is_value == NULL)
             FUZZ_CHECK((a.value != NULL) == (a.option->value != NULL));
-        valid &= a.kind == ARGUMENT_OPTION || a.kind == ARGUMENT_POSITIONAL;
+        valid &=
+            a.kind == ARGUMENT_OPTION || a.kind == ARGUMENT_JSON || a.kind == ARGUMENT_POSITIONAL;
     }
     FUZZ_CHECK(line.next == argv + argc);
     mk_free(argv);

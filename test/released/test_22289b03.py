@@ -135,6 +135,9 @@ def society():
     def timeless(fields):
         return {k: v for k, v in fields.items() if k not in ('strength', 'until_ms')}
 
+    def journal():
+        return [json.loads(line) for line in Path('scout/acts.jsonl').read_text().splitlines()]
+
     async def at_home():
         async with Agent('run', home='scout', timeout=PATIENCE) as me:
             seen = {'acts': [(i.ref, repr(i.value)) for i in await me.read('scout:acts', after=OLDEST, limit=50)], 'purse': await me.purse.free()}
@@ -154,11 +157,13 @@ def society():
         with holds('voices speak again, and their scores go on'):
             ranks = forecast('later')
             assert ranks['seq'] > recorded['ranks']['seq'] and {e['samples'] for e in ranks['entries']} == {e['samples'] + 1 for e in recorded['ranks']['entries']}, ranks
-        journal = Path('scout/acts.jsonl').read_text()
+        stored = journal()
         same("an agent's home", lambda: asyncio.run(at_home()))
         with holds("the agent's journal goes on"):
-            now = Path('scout/acts.jsonl').read_text()
-            assert now.startswith(journal) and 'later' in now[len(journal):]
+            # The conversion states by how much a claim that was being renewed is extended.
+            kept = [record | {'extend_ms': 600_000} if 'due' in record else record for record in stored]
+            now = journal()
+            assert now[:len(kept)] == kept and {record['once'] for record in now[len(kept):]} == {'later'}, now
 
 
 @contextlib.contextmanager

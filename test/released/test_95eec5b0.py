@@ -290,9 +290,13 @@ def http_then(f):
         with holds('a new proof verifies'):
             Path('new.json').write_text(json.dumps(request('/v1/shop/maps/items?prefix=tea/&proof=true')[1]))
             assert ask('check', 'proof', 'new.json', '--trust', 'shop.trust', '--expect', f['trust'])['valid']
-        with holds('a handshake that is written again has the same pins'):
+        with holds('a handshake that is written again has the stored pins, and its own pin fits the stored handshake'):
             run('handshake', 'run', '--program', 'shop.py', '-o', 'again')
-            assert pick(json.loads(Path('again/handshake.json').read_text()), *f['pins']) == f['pins']
+            add = 'shop', 'add', '{"name": "again", "amount": 1}', *WAIT, '--expect'
+            run('call', 'again', *add, pin)
+            run('call', 'site', *add, json.loads(Path('again/handshake.json').read_text())['pin'])
+            for value, status in (f['pins']['trust_fingerprint'], 0), (pin[::-1], 2):
+                run('get', 'again', 'again', '--map', 'totals', '--expect', value, *WAIT, status=status)
         with holds('commands accept the stored pins, and exit with 2 for another'):
             add = 'call', 'site', 'shop', 'add', '{"name": "pinned", "amount": 1}', *WAIT, '--expect'
             run(*add, pin)

@@ -249,7 +249,7 @@ def private():
 def check_nothing_is_lost(f):
     let_agent_answer('ann')  # the changelog's upgrade step
     with Client('ann') as ann:
-        until(lambda: ann('tasks', task=f['tasks'][1])['minutes_left'] > 10**7, 'the limits to be lifted')
+        until(lambda: ann('tasks', task=f['tasks'][1])['minutes_left'] is None, 'the limits to be lifted')
         assert [ann('tasks', task=task)['state'] for task in f['tasks']] == ['done', 'review']
         check_files(ann, f['files'])
         assert ann('review_task', task=f['tasks'][1], verdict='accept')['state'] == 'done'

@@ -139,27 +139,46 @@ def society(folder):
             m.does('society', 'start', m.folder / 'node', '--resume')
 
 
-def node(folder):
-    """so does any other node, also as the system service with its old options, and if its own program is still the release's"""
+def notes(m):
+    """Founds a map with the release. Returns the report of its start, and a check that it serves."""
     def works():
         assert m.does('get', 'own.toml', 'key', '--key', 'own.key', *WAIT) == 'value\n'
 
+    started = m.found(write(m.folder, 'notes.toml', NOTES))
+    m.does('put', 'own.toml', 'key', 'value', '--key', 'own.key', *WAIT)
+    return started, works
+
+
+def check_system_service(m, works):
+    """The release's unit and today's, both with the options that an owner wrote for the release."""
+    for start in ['node'], ['host', 'start', '--unsupervised']:
+        with subprocess.Popen([m.program, *start, '--log', 'json', '--renew-tickets', '-j', 'node.toml'], cwd=m.folder / 'node',
+                              env=m.env) as service:
+            try:
+                works()
+            finally:
+                service.terminate()
+        assert service.returncode == 0
+
+
+def node(folder):
+    """so does any other node, also as the system service with its old options"""
     with machine(folder) as m:
-        started = m.found(write(folder, 'notes.toml', NOTES))
-        m.does('put', 'own.toml', 'key', 'value', '--key', 'own.key', *WAIT)
+        started, works = notes(m)
         m.crash_and_reboot(started, works)
         m.does('host', 'stop', 'node')
+        check_system_service(m, works)
+
+
+def own_program(folder):
+    """so does a system service whose own program is still the release's"""
+    with machine(folder) as m:
+        _, works = notes(m)  # today's program must not serve it first, or it begins a protocol that the release lacks
+        m.does('host', 'stop', 'node')
         config = m.folder / 'node/node.toml'
-        for text in config.read_text(), f'program = "{built()}"\n{config.read_text()}':
-            config.write_text(text)
-            for start in ['node'], ['host', 'start', '--unsupervised']:
-                with subprocess.Popen([m.program, *start, '--log', 'json', '--renew-tickets', '-j', 'node.toml'], cwd=config.parent,
-                                      env=m.env, stderr=subprocess.DEVNULL) as service:
-                    try:
-                        works()
-                    finally:
-                        service.terminate()
-                assert service.returncode == 0
+        config.write_text(f'program = "{built()}"\n{config.read_text()}')
+        m.upgrade()
+        check_system_service(m, works)
 
 
 def first_name(folder):
@@ -180,4 +199,4 @@ def first_name(folder):
         works()
 
 
-main(society, node, first_name)
+main(society, node, own_program, first_name)
