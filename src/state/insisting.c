@@ -62,12 +62,35 @@ struct mk_offer mk_offer_of_quorum(const struct mk_state *s, const struct mk_off
     return common;
 }
 
-struct mk_offer mk_offer_of_knows(const struct mk_knows *k)
+uint16_t mk_knows_revision(const struct mk_knows *k, struct mk_str machine)
+{
+    const struct mk_id name = mk_hash(mk_str_bytes(machine));
+
+    /* A wrapper may have its machine's name. The innermost counts, as for a Revise. */
+    for (size_t i = k->revisions.n; i-- > 0;)
+        if (mk_id_eq(&k->revisions.v[i].machine, &name))
+            return k->revisions.v[i].revision;
+    return 0;
+}
+
+static bool insisting_is_innermost_of_name(const struct mk_machine *m)
+{
+    for (const struct mk_machine *x = m->inner; x != NULL; x = x->inner)
+        if (mk_str_is(mk_str_of(m->ops->name), x->ops->name))
+            return false;
+    return true;
+}
+
+struct mk_offer mk_offer_of_knows(const struct mk_state *s, const struct mk_knows *k)
 {
     struct mk_offer o = {mk_knows_protocol(k)};
+    size_t layer = 0;
 
-    for (size_t i = 0; i < k->revisions.n; i++)
-        o.revisions[i] = k->revisions.v[i].revision;
+    for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner, layer++) {
+        MK_ASSERT(layer < MK_COUNT(o.revisions));
+        if (insisting_is_innermost_of_name(m))
+            o.revisions[layer] = mk_knows_revision(k, mk_str_of(m->ops->name));
+    }
     return o;
 }
 
@@ -80,7 +103,7 @@ struct mk_offer mk_state_insisted(const struct mk_state *s)
         const struct mk_claim *c = mk_state_claim(s, &s->roster.peers.v[i], mk_claim_Knows);
 
         if (c != NULL && mk_knows_insists(&c->u.knows))
-            v[n++] = mk_offer_of_knows(&c->u.knows);
+            v[n++] = mk_offer_of_knows(s, &c->u.knows);
     }
     return n > 0 ? mk_offer_of_quorum(s, v, n) : (struct mk_offer){};
 }

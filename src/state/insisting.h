@@ -13,7 +13,8 @@
 /** The newest rules to which a member is ready to go. */
 struct mk_offer {
     uint16_t protocol;
-    uint16_t revisions[MK_MACHINE_LAYERS_MAX]; /* of the outermost machine first */
+    /* Of the outermost machine first. A replay may add one wrapper to those that members run. */
+    uint16_t revisions[MK_MACHINE_LAYERS_MAX + 1];
 };
 
 /** The newest rules that one and the same quorum of these offers knows; all zero if there is none.
@@ -40,6 +41,10 @@ static inline uint16_t mk_knows_protocol(const struct mk_knows *k)
     return (uint16_t)(mk_knows_insists(k) ? k->protocol & ~MK_KNOWS_INSISTS : k->protocol);
 }
 
-struct mk_offer mk_offer_of_knows(const struct mk_knows *k);
+/** Finds the machines by name, since a log must give the same state under other wrappers. */
+struct mk_offer mk_offer_of_knows(const struct mk_state *s, const struct mk_knows *k);
+
+/** The revision that k states of that machine; 0 if it names none such. */
+uint16_t mk_knows_revision(const struct mk_knows *k, struct mk_str machine);
 
 #endif

@@ -195,25 +195,15 @@ uint16_t mk_state_common_level(const struct mk_state *s)
     return (uint16_t)mk_max(common, mk_state_insisted(s).protocol);
 }
 
-static uint16_t statements_revision(const struct mk_claim_row *row, struct mk_str machine)
-{
-    const struct mk_id name = mk_hash(mk_str_bytes(machine));
-
-    /* A wrapper may have its machine's name. The innermost counts, as for a Revise. */
-    for (size_t i = row->claim.u.knows.revisions.n; i-- > 0;)
-        if (mk_id_eq(&row->revisions[i].machine, &name))
-            return row->revisions[i].revision;
-    return 0;
-}
-
 uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machine)
 {
     uint64_t common = UINT16_MAX;
 
     for (size_t i = 0; mk_state_log_is_untrusted(s) && common > 0 && i < s->roster.peers.n; i++)
         if (statements_must_know(s, i))
-            common =
-                mk_min(common, statements_revision(statements_row(s, i, mk_claim_Knows), machine));
+            common = mk_min(
+                common,
+                mk_knows_revision(&statements_row(s, i, mk_claim_Knows)->claim.u.knows, machine));
     for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner)
         if (mk_str_is(machine, m->ops->name))
             common = mk_max(common, m->ops->baseline);

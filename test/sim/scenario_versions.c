@@ -4,6 +4,7 @@
 
 #include "group/admin/insist.h"
 #include "group/core/order.h"
+#include "state/insisting.h"
 #include "state/state_int.h"
 #include "toy.h"
 
@@ -419,6 +420,36 @@ static void test_a_founder_does_not_insist_on_a_later_program(void **state)
     }
 }
 
+/* `replay --snapshots` wraps the machine that the members named in their statements. */
+static void test_a_wrapper_does_not_change_what_a_quorum_knows(void **state)
+{
+    struct mk_known_revision toy = {mk_hash(mk_str_bytes(MK_STR("toy"))), 2};
+    const struct mk_knows knows = {MK_PROTOCOL_NEWEST | MK_KNOWS_INSISTS, {&toy, 1}};
+    struct mk_offer offers[3], common;
+    struct mk_machine wrapper;
+    struct mk_state *s;
+    struct cluster *c;
+
+    (void)state;
+    next_revision = 1;
+    c = cluster_new(&(struct cluster_options){
+        .seed = 640, .n = 4, .trust = MK_TRUST_MAJORITY, .machine = toy_of_next_revision});
+    assert_int_equal(cluster_set(c, "a", "1", 10000), 0);
+    world_run(c->w, 1000);
+    assert_rules(c, MK_PROTOCOL_NEWEST, 1);
+    s = cluster_group(c, 0)->st;
+    wrapper = (struct mk_machine){s->machine->ops, .inner = s->machine};
+    s->machine = &wrapper;
+    for (size_t i = 0; i < MK_COUNT(offers); i++)
+        offers[i] = mk_offer_of_knows(s, &knows);
+    common = mk_offer_of_quorum(s, offers, MK_COUNT(offers));
+    s->machine = wrapper.inner;
+    assert_int_equal(common.protocol, MK_PROTOCOL_NEWEST);
+    assert_int_equal(common.revisions[0], 0);
+    assert_int_equal(common.revisions[1], 2);
+    end(c);
+}
+
 static struct cluster *at_rest(uint64_t seed)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed});
@@ -545,6 +576,7 @@ int main(void)
         cmocka_unit_test(test_a_log_without_a_machine_is_taken_over_once),
         cmocka_unit_test(test_an_old_newcomer_is_no_peer),
         cmocka_unit_test(test_a_quorum_goes_on_without_a_host),
+        cmocka_unit_test(test_a_wrapper_does_not_change_what_a_quorum_knows),
         cmocka_unit_test(test_a_founder_stops_insisting_once_time_begins),
         cmocka_unit_test(test_a_founder_does_not_insist_on_a_later_program),
         cmocka_unit_test(test_a_command_whose_session_ended_gets_a_new_one),

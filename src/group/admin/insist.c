@@ -98,7 +98,8 @@ bool mk_insist_is_held_back_by(const struct mk_group *g, const struct mk_peer *p
         !mk_order_is(g, MK_ORDER_CAUGHT_UP) || !mk_insist_is_ahead(g) || !mk_level_takes_part(m))
         return false;
     if (mk_state_log_is_untrusted(g->st) &&
-        (stated == NULL || insist_exceeds(insist_own(g), mk_offer_of_knows(&stated->u.knows))))
+        (stated == NULL ||
+         insist_exceeds(insist_own(g), mk_offer_of_knows(g->st, &stated->u.knows))))
         return true;
     return !m->up || insist_exceeds(insist_own(g), insist_offer_of(m));
 }
