@@ -128,6 +128,10 @@ int entry_find_surface(struct entry_call *c)
     for (size_t i = 0; status == 0 && s.choices.n == 0 && c->agent.pin != COA_PIN_NONE && i < n;
          i++)
         status = agent_find(&c->agent, MK_HEX(&v[i].reference.stable_id), &named);
+    /* Nor has one whose config could not be fetched, which agent_surface() explains. */
+    if (status == 0 && n == 1 && !v->is_module && v->organism == NULL && v->n_surfaces == 0 &&
+        s.among != ENTRY_COLLECTIONS)
+        status = agent_surface(v, "", MK_SURFACE_MAP, &c->spec);
     /* A map's name may have been meant for another shape, so the complaint lists those too. */
     if (status == 0 && c->reads && s.among == ENTRY_MAPS && s.choices.n == 0) {
         struct entry_search others = {ENTRY_ANY};
