@@ -80,7 +80,19 @@ static int connect_open_network(struct browser_request *r, const json_t *json)
     return rv;
 }
 
-static int connect_add_components(struct browser_client *c, struct mk_fault *reterr)
+/* The issuers' keys are believed only under a pin that covers them, or under none. */
+static bool connect_believes_issuers(const struct coa_coalition_file *f, const json_t *json)
+{
+    struct coa_pins own;
+    struct mk_id pin;
+
+    return json_object_get(json, "expect") == NULL ||
+           (mk_id_unhex(&pin, web_get_str(json, "expect")) == 0 && coa_file_pins(f, &own) &&
+            mk_id_eq(&pin, &own.full));
+}
+
+static int connect_add_components(struct browser_client *c, const json_t *json,
+                                  struct mk_fault *reterr)
 {
     struct coa_coalition_ids ids;
     struct coa_component *all;
@@ -103,6 +115,8 @@ static int connect_add_components(struct browser_client *c, struct mk_fault *ret
                 k->n_surfaces++;
         }
     }
+    if (!connect_believes_issuers(&c->file, json))
+        return 0;
     return coa_know_issuers(&c->file, &ids, mk_network_issuers(c->network), reterr);
 }
 
@@ -158,7 +172,7 @@ static int connect_start(struct browser_request *r, const json_t *json)
     if (rv == 0)
         rv = connect_open_network(r, json);
     if (rv == 0)
-        rv = connect_add_components(c, &r->fault);
+        rv = connect_add_components(c, json, &r->fault);
     if (rv == 0)
         browser_succeed(r, json_pack("{s:o,s:o*}", "peer", json_id(mk_network_peer(c->network)),
                                      "trust",
