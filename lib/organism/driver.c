@@ -2,6 +2,7 @@
 #include "organism/driver.h"
 
 #include <internal/cause.h>
+#include <internal/json.h>
 #include <internal/notice.h>
 #include <mosaik/roster.h>
 
@@ -124,11 +125,13 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     return d->observer != NULL ? d->observer->ops->start(d->observer, h, reterr) : 0;
 }
 
-/* The reason of a failure may quote private data, and anybody may ask for the status. */
+/* The reason of a rule's failure may quote private data, and anybody may ask for the status. The
+ * node takes the driver's `error` out of what it tells strangers. */
 static void driver_status(const struct mk_driver *base, struct mk_buf *json)
 {
     const struct organism_driver *d = DRIVER_OF(base);
     const struct organism_failures *f = &d->machine->failures;
+    const char *error = d->io != NULL ? organism_io_failure(d->io) : NULL;
     const size_t before = json->n;
 
     if (d->observer != NULL)
@@ -142,6 +145,13 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
     if (!organism_waits_are_empty(&d->machine->waits)) {
         mk_buf_put_str(json, json->n > before ? "," : "");
         organism_waits_put_status(&d->machine->waits, json);
+    }
+    if (error != NULL) {
+        json_t *text = mk_json_string(error);
+
+        mk_buf_printf(json, "%s\"error\":", json->n > before ? "," : "");
+        mk_json_dump(json, text, JSON_ENCODE_ANY);
+        json_decref(text);
     }
 }
 

@@ -15,6 +15,8 @@ int organism_io_open(struct coa_io **ret, struct organism_machine *m, const void
                      struct mk_fault *reterr);
 /** Starts the thread once the organism has started, and tells it who leads. */
 void organism_io_changed(struct coa_io *io, struct mk_host *h);
+/** The last error of a driver that has not recovered, or NULL. Lent from io. */
+const char *organism_io_failure(const struct coa_io *io);
 void organism_io_close(struct coa_io *io);
 
 /* From any thread. */

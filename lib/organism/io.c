@@ -22,6 +22,7 @@
 
 #define RESTART_FIRST_MS 1000u
 #define RESTART_MAX_MS 60000u
+#define RECOVERED_LEAST_MS 3000u
 #define STOP_PATIENCE_MS 2000
 
 enum { LOOP_END, THREAD_END };
@@ -36,6 +37,7 @@ struct request {
     struct mk_bytes bytes;
     struct mk_buf *answer;
     struct mk_fault *fault;
+    uint64_t delay_ms; /* REQUEST_LOG: until the next run */
     int status;
     bool done;
 };
@@ -52,6 +54,9 @@ struct coa_io {
     struct mk_fd_watch watch;
     pthread_t thread;
     struct mk_list asking; /* queries that the member has */
+    uint64_t run_ns;       /* when the last run began, or the next one will */
+    uint64_t recovered_ns; /* the failure stands until then */
+    struct mk_fault failure;
     /* Shared. */
     atomic_bool leads;
     atomic_bool needs_leader;  /* the driver has asked who leads */
@@ -189,7 +194,7 @@ static void *io_thread(void *arg)
     for (uint64_t delay_ms = RESTART_FIRST_MS;; delay_ms = mk_min(2 * delay_ms, RESTART_MAX_MS)) {
         struct mk_fault why = {{0}};
         const int rv = io->organism->author->driver(io, io->content, io->settings, &why);
-        struct request log = {.kind = REQUEST_LOG};
+        struct request log = {.kind = REQUEST_LOG, .delay_ms = delay_ms};
 
         if (rv == 0)
             break;
@@ -239,6 +244,25 @@ static void io_answered(struct mk_ask *x, int status, struct mk_bytes answer)
     io_finish(r, status);
 }
 
+/* The next run may fail at the same point, so it counts as a recovery only well after that. */
+static void io_note_failure(struct coa_io *io, const struct request *r)
+{
+    const uint64_t now_ns = mk_now(mk_host_loop(io->host));
+    const uint64_t lasted_ms = mk_sub_sat(now_ns, io->run_ns) / MK_MS;
+
+    mk_fault(&io->failure, 0, "%.*s", (int)r->bytes.n, (const char *)r->bytes.p);
+    mk_host_log(io->host, "the driver failed and will be started again: %s", io->failure.text);
+    io->run_ns = now_ns + r->delay_ms * MK_MS;
+    io->recovered_ns =
+        io->run_ns + mk_min(RECOVERED_LEAST_MS + 2 * lasted_ms, RESTART_MAX_MS) * MK_MS;
+}
+
+const char *organism_io_failure(const struct coa_io *io)
+{
+    return io->host != NULL && mk_now(mk_host_loop(io->host)) < io->recovered_ns ? io->failure.text
+                                                                                 : NULL;
+}
+
 static void io_serve(struct coa_io *io, struct request *r)
 {
     int rv;
@@ -258,8 +282,7 @@ static void io_serve(struct coa_io *io, struct request *r)
             io_answered(&r->ask, rv, mk_str_bytes(MK_STR("the member has stopped")));
         break;
     case REQUEST_LOG:
-        mk_host_log(io->host, "the driver failed and will be started again: %.*s", (int)r->bytes.n,
-                    (const char *)r->bytes.p);
+        io_note_failure(io, r);
         io_finish(r, 0);
         break;
     }
@@ -306,6 +329,7 @@ void organism_io_changed(struct coa_io *io, struct mk_host *h)
         return;
     }
     io->host = h;
+    io->run_ns = mk_now(mk_host_loop(h));
     mk_fd_watch_start(mk_host_loop(h), &io->watch, io->fds[LOOP_END], true, false);
 }
 

@@ -479,6 +479,42 @@ static int chooser_explain_shared(struct mk_chooser *c, const struct mk_peers *p
                         chooser_choice_of(c, p)->detail);
 }
 
+static const char *chooser_reason(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    const struct mk_choice *choice = chooser_choice_of(c, peer);
+
+    if (choice->detail[0] != '\0')
+        return choice->detail;
+    return mk_net_link(c->net, peer) == NULL && !choice->lied ? "no link" : "no answer yet";
+}
+
+static size_t chooser_count_reason(struct mk_chooser *c, const struct mk_peer *v, size_t n,
+                                   const char *reason)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < n; i++)
+        count += strcmp(chooser_reason(c, &v[i]), reason) == 0;
+    return count;
+}
+
+/* Each reason once, with the first member that has it, since a fault's text is short. */
+static void chooser_put_reasons(struct mk_buf *out, struct mk_chooser *c,
+                                const struct mk_peers *peers)
+{
+    for (size_t i = 0; i < peers->n; i++) {
+        const char *why = chooser_reason(c, &peers->v[i]);
+        const size_t others = chooser_count_reason(c, peers->v, peers->n, why) - 1;
+
+        if (chooser_count_reason(c, peers->v, i, why) > 0)
+            continue;
+        mk_buf_printf(out, "%s%.16s", i > 0 ? "; " : "", MK_HEX(&peers->v[i]));
+        if (others > 0)
+            mk_buf_printf(out, " and %zu other%s", others, others == 1 ? "" : "s");
+        mk_buf_printf(out, ": %s", why);
+    }
+}
+
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
@@ -500,16 +536,7 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
     if (lacks_majority)
         mk_buf_printf(&text, "no majority: %zu members refused; ", refused);
     count_n = text.n - count_at;
-    for (size_t i = 0; i < peers->n; i++) {
-        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
-        const char *why = choice->detail;
-
-        if (mk_net_link(c->net, &peers->v[i]) == NULL && !choice->lied && why[0] == '\0')
-            why = "no link";
-        else if (why[0] == '\0')
-            why = "no answer yet";
-        mk_buf_printf(&text, "%s%.16s: %s", i > 0 ? "; " : "", MK_HEX(&choice->peer), why);
-    }
+    chooser_put_reasons(&text, c, peers);
     mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
     if (lacks_majority && ret != NULL) {
         mk_fault_set_cause(ret, chooser_refusal_cause(c, peers));

@@ -86,10 +86,10 @@ void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigne
                        const struct mk_fault *why, bool lied);
 /** It served something that adds up. */
 void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer);
-/** What keeps us from any member: "no majority: 2 members refused ...; <peer>: <text>; ...".
- * Returns MK_EREFUSED when all refused, or a majority and no other can be reached; MK_ENOTFOUND
- * when none has the surface; MK_EUNREACHABLE else. If refusals leave no majority, the fault has
- * their cause. */
+/** What keeps us from any member: "no majority: 2 members refused ...; <peer> and 1 other: <text>;
+ * ...". Returns MK_EREFUSED when all refused, or a majority and no other can be reached;
+ * MK_ENOTFOUND when none has the surface; MK_EUNREACHABLE else. If refusals leave no majority, the
+ * fault has their cause. */
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret);
 /** The report's advice, or an empty text. */
 struct mk_fault mk_chooser_advice(const struct mk_chooser *c);

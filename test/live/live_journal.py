@@ -28,6 +28,7 @@ surface = [{ kind = "map", name = "notes", layout = "str>str" }, { kind = "strea
 '''
 HOSTS = 'north', 'south', 'east'
 OPERATOR = '--key', 'operator.key'
+CLOSED = 'only the listed keys, and the hosts'
 WRITTEN: list[str] = []  # the values of the key `k`
 
 
@@ -251,6 +252,11 @@ def reads(name: str) -> bool:
     return values('k', '--key', 'auditor.key', file=f'{name}.toml') == [name]
 
 
+def who_reads(host: str) -> dict[str, str]:
+    lines = (f['what'].split(': ', 1) for f in json.loads(run('doctor', host, '--json').out)['findings'] if f['check'] == 'reads')
+    return {name: text for names, text in lines for name in names.split(', ')}
+
+
 def several(hosts: Hosts) -> None:
     """a reader, a drop and --off concern one organism, and a file without a stream has no journal by default"""
     contact = initialise(hosts, 'town')
@@ -268,10 +274,12 @@ def several(hosts: Hosts) -> None:
         refused('host', 'journal', 'town', 'auditor.key', '--all', saying='one organism')
         must('host', 'journal', 'town', 'auditor.key', '-c', 'poll')
         assert reads('poll')
+        assert who_reads('town') == {'poll': CLOSED + "; this host's journal is also open to 1 key", 'payroll': CLOSED, 'plain': CLOSED}
         refused('history', 'payroll.toml', '--key', 'auditor.key', saying='--component payroll')
         must('host', 'journal', 'town', 'auditor.key', '--remove', '--all')
         must('host', 'journal', 'town', '--everyone', '-c', 'payroll', '--yes')
         assert reads('payroll') and not reads('poll')
+        assert who_reads('town') == {'poll': CLOSED, 'payroll': "anybody; this host's journal is open to everyone", 'plain': CLOSED}
         must('host', 'journal', 'town', '--everyone', '--remove', '-c', 'payroll')
         assert ask('host', 'journal', 'town', '--drop-before', 'now', '-c', 'plain', '--yes')['dropped']['segments'] == 0
         must('host', 'journal', 'town', '--off', '-c', 'poll')

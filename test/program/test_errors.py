@@ -47,7 +47,6 @@ Shop.main()
 '''
 HEAD = 'schema_version = 1\nkind = "organism"\nacl = []\n'
 NOTES = HEAD + 'name = "notes"\n[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n'
-OTHER_RESULT = 'entry 7 gives another result than this member has signed: start the program that ran before'
 LATER_REVISION = 'the group works by revision 2 of shop; this build knows revisions up to 1: upgrade it'
 
 
@@ -85,6 +84,7 @@ def every_command(folder):
     assert program.run('collection', 'lock', 'absent', 'x', 'cell', 'x', 'tool', '--json', cwd=folder)[:2] == (2, '')  # the tool's option
     assert program.run('version', '--json=errors') == program.run('version', '--json')
     assert program.run('get', 'absent', '--', '--json=errors', cwd=folder)[:2] == (2, '')
+    assert '`coalition agent setup DIR git`' in error_of(2, 'agent', 'do', 'tasks', cwd=folder)['message']
     unknown = error_of(2, 'organism', write(folder, 'x.toml', HEAD + 'name = "x"\n[content]\ntype = "x"\n'))
     assert unknown['cause'] == 'unknown_content' and 'name it with --program' in unknown['message'], unknown
 
@@ -94,7 +94,7 @@ def reports(folder):
     file, proof = write(folder, 'x.toml', 'schema_version = 1\ninstance_name = "x"\n'), write(folder, 'proof.json', '{}')
     for words, key in (('verify', file, '0' * 64), 'differences'), (('check', 'merkle', proof), 'verdict'):
         ran = program.run(*words, '--json')
-        assert ran.status == 1 and json.loads(ran.out).keys() >= {key, 'error'}, ran
+        assert ran.status == 1 and json.loads(ran.out).keys() >= {key, 'error'} and json.loads(ran.out)['error']['message'], ran
     lines = program.run('check', 'merkle', proof, proof, '--json').out.splitlines()
     assert ['error' in json.loads(line) for line in lines] == [False, False, True], lines
 
@@ -110,17 +110,23 @@ def terminal(folder):
 
 
 def applied(folder):
-    """`applied` is no before a write is sent, and yes for the `else` of a transaction"""
+    """`applied` is no before a write is sent and for a command that only reads, and yes for the `else` of a transaction"""
     with Up(folder, write(folder, 'notes.toml', NOTES)) as up:
         assert program.run('put', up.dir, 'a', 'b', '--json=errors').out.startswith('{"version":')
         assert verdict(1, 'get', up.dir, 'absent') == ('not_found', 'no')
-        assert verdict(1, 'collection', 'txn', up.dir, 'notes', *'--if map notes absent a --else map notes put c d'.split())[1] == 'yes'
+        ran = program.run('collection', 'txn', up.dir, 'notes', *'--if map notes absent a --else map notes put c d --json'.split())
+        error = json.loads(ran.out)['error']
+        assert ran.status == 1 and error['applied'] == 'yes' and '`else` steps ran' in error['message'], ran
         assert program.run('get', up.dir, 'c').out == 'd\n'
         assert all(json.loads(program.run('get', up.dir, *key, '--json').out)['time_ms'] > 0 for key in ([], ['c']))
         for member in up.members:
             up.signal(member, signal.SIGSTOP)
         for words in (['put', up.dir, 'a', 'c'], ['del', up.dir, 'a']):
             assert verdict(3, *words, '--timeout', '300ms')[1] == 'no', words
+        for words in 'status', 'doctor', 'committee', 'atlas list', 'history':
+            ran = program.run(*words.split(), up.dir, '--timeout', '300ms', '--json')
+            error = json.loads(ran.out.splitlines()[-1])['error']
+            assert error['applied'] == 'no' and error['message'], (words, ran)
 
 
 def words(folder):
@@ -142,18 +148,6 @@ def words(folder):
         assert 'has stopped' not in program.run('doctor', up.dir).out
     said = Path(folder, 'up.stderr').read_text()
     assert 'later revision' not in said and 'not on the roster' not in said, said
-
-    # A member of an older release has left only its log.
-    member = Path(up.dir, 'shop-1')
-    os.remove(member / 'notices')
-    time = '2026-01-01T00:00:00.000Z'
-    failed = f'{time} shop: failed, term 1, applied 6: failed: '
-    for log, reason in ((failed + OTHER_RESULT, OTHER_RESULT), (failed + LATER_REVISION, LATER_REVISION), (failed + 'the disk failed', None),
-                        (f'{failed}{OTHER_RESULT}\n{time} node {"0" * 64} listens on 127.0.0.1:1', None),
-                        (f'{time} shop: the rule Crash failed: {failed}{OTHER_RESULT}', None)):
-        (member / 'log').write_text(log + '\n')
-        out = program.run('doctor', up.dir, '--timeout', '200ms').out
-        assert f'shop-1 has stopped: {reason}\n' in out if reason else 'has stopped' not in out, (log, out)
 
 
 def unanswered(folder):

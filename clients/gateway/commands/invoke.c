@@ -240,10 +240,11 @@ static int invoke_check_home(struct invocation *v)
     return v->may_want_help
                ? 0
                : coa_tool_error(v->tool, MK_EINVALID,
-                                "%s is not an agent directory; name one first, as in `coalition "
-                                "agent do alice %s`, set COALITION_AGENT, or run this in a "
-                                "checkout of `coalition society init`",
-                                home, home);
+                                "no agent is set up here; in a clone, run `coalition agent setup "
+                                "DIR git` with your agent directory, or `coalition society init` "
+                                "for a new society; elsewhere name the directory, as in `coalition "
+                                "agent do DIR %s`, or set COALITION_AGENT",
+                                home);
 }
 
 static int invoke_refuse_word(struct invocation *v, const char *word)

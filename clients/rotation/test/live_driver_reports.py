@@ -13,6 +13,7 @@ from started_bed import address, agree, init, main, start, start_all
 from tap import until
 
 SENSOR = '''
+import os
 from coalition import MosaikError
 from coalition.organism import Driver, Map, Organism, Peer, command
 
@@ -33,6 +34,9 @@ class Sensor(Organism):
             self.wipe()
         except MosaikError as error:
             self.report(str(error))
+        while io.sleep(0.1):
+            if os.path.exists(BROKEN) and io.leads:
+                raise RuntimeError('the secret 42')
 
 Sensor.main()
 '''
@@ -63,7 +67,7 @@ def undeclared():
     init(*OWNERS)
     operator = key('operator')
     key('stranger')
-    Path('sensor.py').write_text(SENSOR, encoding='utf-8')
+    Path('sensor.py').write_text(SENSOR.replace('BROKEN', repr(str(Path('broken').resolve()))), encoding='utf-8')
     compose = 'compose', 'organism', 'sensor', edit('sensor.py', 'undeclared.py', (DECLARATION, '')), *OPERATOR
     fails(2, '@Driver.reports', *compose, *HOSTS)
     listed = tomllib.loads(checked(*compose, *HOSTS, '--admit', peer('north/node')))['acl'][0]['peers']
@@ -98,6 +102,28 @@ def only_reports():
     assert sends('operator', 'wipe')
 
 
+def stranger():
+    """a refusal that all hosts share is said once, and never as a missing majority"""
+    for words in ('get', 'site', peer('north/node'), '--map', 'notes'), ('bind', 'site'):
+        _, out, err = run(*words, '--key', 'stranger.key', *WAIT)
+        said = out + err
+        assert 'access denied' in said and said.count('clause 0') == 1 and 'majority' not in said, said
+
+
+def failing_driver():
+    """owners see the error of a driver until it recovers, even if only the leader has it, and strangers do not"""
+    def reports():
+        return [run(*words, *WAIT)[1] for words in (('doctor', 'north'), ('status', 'north'), ('status', '--node', 'north/node.toml', '--json'))]
+
+    Path('broken').touch()
+    until(lambda: all('the secret 42' in said for said in reports()[:2]), 'the error to be shown')
+    assert re.search('(?m)^problem .* the driver fails on .*the secret 42', reports()[0])
+    told = run('status', 'site', '--json', *WAIT)[1]
+    assert '"driver"' in told and 'secret' not in told, told
+    Path('broken').unlink()
+    until(lambda: not any('secret' in said for said in reports()), 'the driver to recover')
+
+
 def roster():
     """a new host reports without being admitted, and the one that it replaces cannot"""
     checked('host', 'stop', 'east')
@@ -124,4 +150,4 @@ def revision():
     checked('replay', 'north')
 
 
-main([undeclared, conversion, only_reports, roster, revision])
+main([undeclared, conversion, only_reports, stranger, failing_driver, roster, revision])

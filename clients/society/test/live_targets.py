@@ -167,8 +167,8 @@ def mistakes(team):
     held = run('agent', 'do', team.folder / 'alice', 'hold', 'a.c', 'src/b.c', *WAIT, cwd=team.folder / 'repo/src')
     assert held.status == 0 and 'write src/a.c' in held.err and 'b.c' not in held.err, held
     says(team, 2, '"t-1234"', *do, 'finish_task', 't-1234')
-    says(team, 2, 'tasks is not an agent directory', 'agent', 'do', 'tasks')
-    says(team, 2, 'post_task is not an agent directory', 'agent', 'do', 'post_task', 'Text')
+    says(team, 2, '`coalition agent do DIR tasks`', 'agent', 'do', 'tasks')
+    says(team, 2, 'no agent is set up here', 'agent', 'do', 'post_task', 'Text')
     says(team, 2, 'COALITION_AGENT', 'mcp')
     says(team, 2, 'COALITION_AGENT', 'agent', 'status')
     says(team, 0, 'post_task <text>', 'agent', 'do', 'post_task', '--help')

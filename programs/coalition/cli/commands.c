@@ -216,6 +216,28 @@ void commands_describe(enum purpose purpose, const struct catalog_entry *e)
     exit(commands_start(argc, argv));
 }
 
+/* The others say how far they have got with a write, or leave it to the error. */
+static bool commands_only_reads(const struct catalog_entry *e)
+{
+    static const char *const names[] = {"anchor",    "backup",  "check", "diff",     "doctor",
+                                        "handshake", "history", "id",    "organism", "replay",
+                                        "stable-id", "verify",  "watch"};
+    static const char *const verbs[] = {"get", "list", "show", "status"};
+    const char *space = strrchr(e->name, ' ');
+    struct mk_str rest = mk_str_of(e->name);
+    const struct mk_str first = mk_str_cut(&rest, ' ');
+
+    for (size_t i = 0; i < MK_COUNT(names); i++) {
+        if (mk_str_is(first, names[i]))
+            return true;
+    }
+    for (size_t i = 0; i < MK_COUNT(verbs); i++) {
+        if (strcmp(space != NULL ? space + 1 : e->name, verbs[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
 int commands_run(enum purpose purpose, int argc, char **argv)
 {
     const bool describes = purpose != PURPOSE_RUN && purpose != PURPOSE_CHECK;
@@ -231,6 +253,7 @@ int commands_run(enum purpose purpose, int argc, char **argv)
     }
     if (current->builtin == NULL && !commands_has_service_parser(current))
         return commands_unknown(argv + n);
+    complain_at_stage(commands_only_reads(current) ? WRITE_UNSENT : WRITE_SENT);
     return commands_start(argc, argv);
 }
 

@@ -340,6 +340,7 @@ int complain_conclude(int status)
     const bool complained =
         status > 0 && status <= STATUS_TIMEOUT && complain_last[status].status != STATUS_DONE;
 
+    mk_buf_put_str(&silent.line, "the command failed, and its output says why");
     if (complain_wants_json && status != STATUS_DONE)
         complain_print_json(complain_json(complained ? &complain_last[status] : &silent));
     complain_release_report();

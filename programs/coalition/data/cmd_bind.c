@@ -2,6 +2,7 @@
  * was admitted, and for what was not, which rule refused. */
 #include "agent.h"
 
+#include <internal/cause.h>
 #include <mosaik/distance.h>
 #include <mosaik/retention.h>
 #include <mosaik/feed.h>
@@ -56,6 +57,15 @@ struct tried {
     char text[420];
 };
 
+/* The library words a denial as a missing majority. */
+static void bind_note_failure(struct tried *t, int err, const struct mk_fault *fault)
+{
+    struct mk_fault plain = fault != NULL ? *fault : (struct mk_fault){};
+
+    mk_fault_reword_denial(&plain);
+    snprintf(t->text, sizeof t->text, "%s", plain.text[0] != '\0' ? plain.text : mk_strerror(err));
+}
+
 static void bind_stream_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)
 {
     struct tried *t = mk_feed_owner(f);
@@ -69,7 +79,7 @@ static void bind_stream_ended(struct mk_feed *f, int status, const struct mk_fau
 {
     struct tried *t = mk_feed_owner(f);
 
-    snprintf(t->text, sizeof t->text, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    bind_note_failure(t, status, fault);
     t->retired = status == MK_ERETIRED;
     t->done = true;
 }
@@ -98,7 +108,7 @@ static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk
         rv = mk_map_wait(m, 0, bind_read_ms(bond), &fault);
         t->retired = rv == MK_ERETIRED;
         if (rv != 0)
-            snprintf(t->text, sizeof t->text, "%s", fault.text);
+            bind_note_failure(t, rv, &fault);
         mk_map_close(m);
     } else {
         mk_feed_open(bond, &t->feed, spec, &(struct mk_feed_options){.from = MK_FEED_OLDEST}, &cbs,
@@ -127,8 +137,7 @@ static void bind_try_write(struct mk_bond *bond, struct tried *t)
     if (rv == 0 || rv == MK_ESTALE || machine)
         snprintf(t->text, sizeof t->text, "admitted");
     else
-        snprintf(t->text, sizeof t->text, "%s",
-                 fault.text[0] != '\0' ? fault.text : mk_strerror(rv));
+        bind_note_failure(t, rv, &fault);
     mk_arena_done(&arena);
 }
 
@@ -215,6 +224,7 @@ static json_t *bind_component_json(struct agent *a, const struct component *c,
     json_object_set_new(o, "stable_id", json_id(&c->reference.stable_id));
     if (rv == 0)
         rv = mk_bond_wait(bond, in->reach.timeout_ms, &fault);
+    mk_fault_reword_denial(&fault);
     if (rv == 0) {
         json_object_set_new(o, "surfaces", bind_surfaces_json(a, bond, c, in));
         snprintf(fault.text, sizeof fault.text, "%s", bind_no_surface(c));

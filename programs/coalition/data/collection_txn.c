@@ -259,7 +259,11 @@ static int txn_commit(struct txn_call *c, struct mk_bond *bond, uint32_t timeout
     }
     if (steps != NULL)
         print_report(json_pack("{s:b, s:o}", "succeeded", r.succeeded, "steps", steps));
-    return r.succeeded ? STATUS_DONE : STATUS_CHECK;
+    if (r.succeeded)
+        return STATUS_DONE;
+    mk_fault(&fault, 0, "a condition did not hold, so the `else` steps ran");
+    complain_in_output(MK_EPROTOCOL, &fault);
+    return STATUS_CHECK;
 }
 
 int cmd_collection_txn(int argc, char **argv)

@@ -8,6 +8,7 @@
 #include "society/quorum.h"
 
 #include <internal/choices.h>
+#include <internal/journaling.h>
 
 #define CHOICES_SEE "docs/reference/files.md#choices"
 
@@ -32,8 +33,31 @@ static enum doctor_verdict choices_verdict(const struct doctor *d)
     return d->kind == TARGET_AGENT ? DOCTOR_WARNING : DOCTOR_PROBLEM;
 }
 
+/* A journal has all the data, and its readers need not pass the ACL. */
+static void choices_put_journal_readers(struct mk_buf *out, struct doctor *d,
+                                        const struct present *node,
+                                        const struct present_component *own)
+{
+    const struct node_journals j =
+        node_journals_load(node->generations.io, node->generations.config, &d->arena);
+    const struct mk_journal_readers readers =
+        coa_journal_of(&j.stated, mk_str_of(own->name)).readers;
+
+    if (!node_journals_cover(&j, own))
+        return;
+    if (readers.is_public) {
+        mk_buf_clear(out);
+        mk_buf_put_str(out, "anybody; this host's journal is open to everyone");
+    } else if (readers.n > 0) {
+        mk_buf_printf(out, "; this host's journal is also open to %zu key%s", readers.n,
+                      readers.n == 1 ? "" : "s");
+    }
+}
+
+/* own is NULL unless this node runs the component. */
 static void choices_check_access(struct doctor *d, struct doctor_round *r, const char *name,
-                                 const char *where, const struct coa_chooser *c)
+                                 const char *where, const struct coa_chooser *c,
+                                 const struct present *node, const struct present_component *own)
 {
     /* A config that was fetched from a member has neither a committee nor the choices. */
     const bool is_judged =
@@ -49,6 +73,8 @@ static void choices_check_access(struct doctor *d, struct doctor_round *r, const
         doctor_note(d, DOCTOR_READS, choices_verdict(d), next, "%s: %s", name, why.text);
     } else {
         coa_choices_put_readers(&text, c);
+        if (own != NULL)
+            choices_put_journal_readers(&text, d, node, own);
         choices_say(r, DOCTOR_READS, name, &text);
     }
     if (is_judged && coa_choices_check_writers(c, &why) != 0) {
@@ -121,7 +147,7 @@ void doctor_check_choices(struct doctor *d, struct doctor_round *r, const struct
         const struct coa_chooser chooser =
             coa_chooser_of(x->organism, &c->agent->file, x->kind, coa_services);
 
-        choices_check_access(d, r, name, where, &chooser);
+        choices_check_access(d, r, name, where, &chooser, &e->node, own);
         if (own == NULL)
             coa_choices_put_kept(&kept, &chooser);
     }

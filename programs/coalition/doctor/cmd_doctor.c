@@ -147,7 +147,12 @@ static int doctor_report(const struct doctor *d, bool json)
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *verdict = text_at(json_array_get(all, i), "verdict");
 
-        problems += strcmp(verdict, doctor_verdicts[DOCTOR_PROBLEM]) == 0;
+        if (strcmp(verdict, doctor_verdicts[DOCTOR_PROBLEM]) == 0 && problems++ == 0) {
+            struct mk_fault first = {};
+
+            mk_fault(&first, 0, "%s", text_at(json_array_get(all, i), "what"));
+            complain_in_output(MK_EPROTOCOL, &first);
+        }
         warnings += strcmp(verdict, doctor_verdicts[DOCTOR_WARNING]) == 0;
     }
     if (json) {

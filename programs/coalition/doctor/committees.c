@@ -136,6 +136,7 @@ void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
     for (size_t i = 0; (c = mk_peer_component_at(node, i)) != NULL; i++) {
         const struct health_member own = {
             .node = node->json, .component = c->json, .status = node, .said = c};
+        const json_t *driver = json_object_get(c->json, "driver");
         const char *why = health_own_problem(c);
 
         if (json_object_get(r->deployments, MK_HEX(&c->deployment)) != NULL || c->has_ended)
@@ -149,6 +150,9 @@ void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
         doctor_check_skipped(d, c->label, c->json, &own, 1);
         committees_check_component(d, c->json);
         committees_check_health(d, c->label, json_object_get(c->json, "health"));
+        if (text_at(driver, "error")[0] != '\0')
+            doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, STATUS_DRIVER_ADVICE,
+                        "%s: the driver fails: %s", c->label, shown_at(driver, "error"));
     }
 }
 

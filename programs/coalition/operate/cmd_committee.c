@@ -261,6 +261,8 @@ int cmd_committee(int argc, char **argv)
     int status;
 
     committee_parse(&in, argc, argv);
+    if (!in.transfer && !in.accept_loss && !in.force && !committee_changes_roster(&in))
+        complain_at_stage(WRITE_UNSENT);
     if (in.may_stop)
         return may_stop_command(in.file, in.wait, in.timeout_ms, in.json);
     status = signing_load(&in.signing);

@@ -512,8 +512,8 @@ static int status_conflicts(const struct status_input *in, const json_t *spanned
             status_print_conflict(text_at(c, "component"), conflict);
         json_decref(conflict);
     }
-    if (!found || in->json)
-        return found ? STATUS_CHECK : STATUS_DONE;
+    if (!found)
+        return STATUS_DONE;
     return complain(
         STATUS_CHECK, "%s; fetch the evidence with `coalition conflicts`, and see the runbook",
         is_fork ? "two histories were signed" : "a member signed conflicting statements");
@@ -571,8 +571,7 @@ static const json_t *status_own_node(const struct status_input *in, const json_t
 }
 
 /** A node may run what no readable file describes, such as a release that was deleted. */
-static int status_own_verdict(const struct status_input *in, const json_t *spanned,
-                              const struct mk_peer_status *own)
+static int status_own_verdict(const json_t *spanned, const struct mk_peer_status *own)
 {
     const struct mk_component_status *c;
 
@@ -580,8 +579,7 @@ static int status_own_verdict(const struct status_input *in, const json_t *spann
         const char *why = health_own_problem(c);
 
         if (why != NULL && !status_spans(spanned, MK_HEX(&c->deployment)))
-            return in->json ? STATUS_CHECK
-                            : complain(STATUS_CHECK, "%s is not available: %s", c->label, why);
+            return complain(STATUS_CHECK, "%s is not available: %s", c->label, why);
     }
     return STATUS_DONE;
 }
@@ -602,9 +600,7 @@ static int status_verdict(const struct status_input *in, const json_t *spanned,
             failed = s;
     }
     if (failed == NULL)
-        return status_own_verdict(in, spanned, own);
-    if (in->json)
-        return STATUS_CHECK;
+        return status_own_verdict(spanned, own);
     if (answered == 0)
         return complain(STATUS_CHECK, "no node that answered runs a component of %s",
                         in->file != NULL ? in->file : in->directory);
@@ -659,13 +655,11 @@ int cmd_status(int argc, char **argv)
     else if (rv == 0)
         status_print_all(&in, spanned, nodes, own);
     if (rv == 0 && status_none_answered(nodes))
-        rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
+        rv = complain(STATUS_TIMEOUT, "no node answered; %s", advice);
     if (rv == 0)
         rv = status_conflicts(&in, spanned, nodes);
     if (rv == 0 && status_results_differ(&in, spanned, nodes))
-        rv = in.json
-                 ? STATUS_CHECK
-                 : complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);
+        rv = complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);
     else if (rv == 0)
         rv = status_verdict(&in, spanned, own);
     mk_peer_status_free(own);

@@ -91,6 +91,36 @@ static json_t *findings_merge(const struct health *h, const char *kind, size_t n
     return merged;
 }
 
+/* A member speaks only of itself here, and often only the leader's driver works. So nobody has to
+ * confirm it. Members with the same error share a finding. */
+static void findings_add_driver(json_t *io, const struct health *h, unsigned member)
+{
+    const json_t *driver = json_object_get(h->reports.v[member], "driver");
+    json_t *by;
+
+    if (text_at(driver, "error")[0] == '\0')
+        return;
+    by = json_array();
+    for (unsigned m = 0; m < h->n; m++) {
+        if (strcmp(text_at(json_object_get(h->reports.v[m], "driver"), "error"),
+                   text_at(driver, "error")) != 0)
+            continue;
+        if (m < member) {
+            json_decref(by);
+            return;
+        }
+        json_array_append_new(by, json_id(&h->verdict.members[m].peer));
+    }
+    json_array_append_new(io, json_pack("{s:s, s:s, s:o, s:s, s:o, s:b}", "kind", "driver-failed",
+                                        "verdict", "problem", "what",
+                                        json_sprintf("the driver fails on %.16s%s: %s",
+                                                     MK_HEX(&h->verdict.members[member].peer),
+                                                     json_array_size(by) > 1 ? " and others" : "",
+                                                     shown_at(driver, "error")),
+                                        "next", STATUS_DRIVER_ADVICE, "reported_by", by,
+                                        "confirmed", true));
+}
+
 json_t *status_health_of(const struct health *h, const struct mk_trust *trust)
 {
     const bool doubts = trust->rule != MK_TRUST_ALL || mk_reports_say_simplex(&h->reports);
@@ -102,6 +132,8 @@ json_t *status_health_of(const struct health *h, const struct mk_trust *trust)
         for (size_t i = 0; (f = findings_get(h, m, i)) != NULL; i++)
             if (findings_of_kind(all, text_at(f, "kind")) == NULL)
                 json_array_append_new(all, findings_merge(h, text_at(f, "kind"), needed));
+    for (unsigned m = 0; m < h->n; m++)
+        findings_add_driver(all, h, m);
     return all;
 }
 

@@ -184,9 +184,13 @@ static void withhold_walk(struct withholding *w, json_t *io, bool is_public)
 void mk_status_withhold(json_t *io, const struct mk_peer *asker)
 {
     struct withholding w = {json_object()};
+    const json_t *components = json_object_get(io, "components");
 
     json_object_del(io, "links");
     json_object_del(io, "last_refusal");
+    /* An author's driver may quote any data in it. */
+    for (size_t i = 0; i < json_array_size(components); i++)
+        json_object_del(json_object_get(json_array_get(components, i), "driver"), "error");
     if (asker != NULL)
         withhold_note_id(&w, MK_HEX(asker));
     withhold_walk(&w, io, /* is_public= */ false);
