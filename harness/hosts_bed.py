@@ -79,7 +79,7 @@ class Hosts:
         return '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}', '--http', self.port[host] + 1
 
     def found(self, hosts: list[str], *options: str, first: Sequence[str] = (), is_listed: bool = True,
-              trusts_all: bool = False) -> None:
+              trusts_all: bool = False, journals: bool = False) -> None:
         """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first.
 
         Anybody may read the map, unless an option is --readers."""
@@ -100,7 +100,7 @@ class Hosts:
             text = re.sub(r'(?m)^quorum = .*\n', '', Path(FILE).read_text(encoding='utf-8'))
             Path(FILE).write_text(text.replace('trust = "majority"', 'trust = "all"'), encoding='utf-8')
         for host in hosts:
-            must('host', 'configure', FILE, '--found', *self.place(host))
+            must('host', 'configure', FILE, '--found', *self.place(host), *(['--journal'] if journals else []))
             self.start(host)
         must('committee', FILE, '--wait')
         must('handshake', FILE, '-o', 'site')

@@ -18,6 +18,9 @@
 #define ADVICE_TRIPS 4u   /* for which the others may still name a leader that we found silent */
 #define FAILS_FOR_GOOD 2u /* in a row, of a member that may have what the others lack */
 #define EVIDENCE_MS 20u   /* until a member's quote is looked for again */
+#define DIALS_MS 500u     /* for which a new client waits for a member with a newer program, */
+#define DIALS_TRIPS 4u    /* or so many round trips */
+#define DIALS_POLL_MS 10u
 
 static void chooser_evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
 {
@@ -46,6 +49,7 @@ void mk_chooser_init(struct mk_chooser *c, struct mk_env *e, struct mk_net *net,
         .env = e, .net = net, .memory = memory, .report = report, .component = component};
     mk_entropy(e, &seed, sizeof seed);
     c->turn = seed;
+    c->began_ns = mk_now(e);
     c->task = task;
     c->epochs.cb = chooser_roster_changed;
     mk_reader_watch(memory, &c->epochs);
@@ -259,6 +263,41 @@ struct mk_link *mk_chooser_pick(struct mk_chooser *c)
         c->turn = (unsigned)((turn + i) % peers->n);
         return link;
     }
+    return NULL;
+}
+
+static bool chooser_is_upgraded(const struct mk_chooser *c, const struct mk_link *link)
+{
+    return mk_link_protocols(link).newest >= mk_net_protocols(c->net).newest;
+}
+
+/* One that has failed loses its precedence, or liars could keep the client among themselves. */
+struct mk_link *mk_chooser_pick_upgraded(struct mk_chooser *c)
+{
+    struct mk_link *picked = mk_chooser_pick(c);
+    const struct mk_peers *peers = chooser_newest_peers(c);
+    const unsigned turn = c->turn;
+    bool is_dialing = false;
+
+    if (picked == NULL || chooser_is_upgraded(c, picked))
+        return picked;
+    for (size_t i = 1; i < peers->n; i++) {
+        const unsigned at = (unsigned)((turn + i) % peers->n);
+        const struct mk_peer *peer = &peers->v[at];
+        struct mk_link *link = mk_net_link(c->net, peer);
+
+        is_dialing |= mk_net_first_dial(c->net, peer);
+        if (link != NULL && chooser_is_upgraded(c, link) &&
+            chooser_choice_of(c, peer)->fails == 0 && chooser_usable_link(c, peer) != NULL) {
+            c->turn = at;
+            return link;
+        }
+    }
+    if (!is_dialing ||
+        mk_now(c->env) >=
+            c->began_ns + mk_chooser_patience_ns(c, mk_link_peer(picked), DIALS_MS, DIALS_TRIPS))
+        return picked;
+    chooser_choice_of(c, mk_link_peer(picked))->retry_ns = mk_now(c->env) + DIALS_POLL_MS * MK_MS;
     return NULL;
 }
 

@@ -33,6 +33,7 @@ struct mk_chooser {
     const struct mk_peers *through; /* instead of the roster's peers; NULL: those */
     unsigned n;
     unsigned turn;
+    uint64_t began_ns;
     struct mk_witness_watch evidence;
     struct mk_watch epochs;
     struct mk_task *task;     /* of the client: it looks again when evidence or roster changed */
@@ -58,6 +59,9 @@ void mk_chooser_forgive_unenrolled(struct mk_chooser *c);
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX]);
 /** The link of a member to be used now; NULL: none. */
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
+/** The same for a read that no majority confirms. A member with an older program may have been left
+ * out of an upgrade, and would serve its last state for ever, so the others come first. */
+struct mk_link *mk_chooser_pick_upgraded(struct mk_chooser *c);
 /** The link of that member, if it could be used now; else NULL. */
 struct mk_link *mk_chooser_link(struct mk_chooser *c, const struct mk_peer *peer);
 /** Is there a member besides `peer` that could be tried now? */

@@ -93,7 +93,7 @@ static void follow_give_up(struct mk_follow *f)
 
 static void follow_choose(struct mk_follow *f)
 {
-    struct mk_link *link = mk_chooser_pick(&f->chooser);
+    struct mk_link *link = mk_chooser_pick_upgraded(&f->chooser);
     uint64_t at;
 
     if (link != NULL) {

@@ -627,7 +627,10 @@ static void lookups_advance(struct mk_lookups *l)
     if (l->conv == NULL && !mk_list_empty(&l->gets)) {
         const bool has_ended = lookups_is_held(l) && mk_chooser_found_nowhere(&l->chooser);
 
-        link = has_ended ? NULL : mk_chooser_pick(&l->chooser);
+        if (lookups_is_held(l)) /* its version is fixed, and its holder comes first */
+            link = has_ended ? NULL : mk_chooser_pick(&l->chooser);
+        else
+            link = mk_chooser_pick_upgraded(&l->chooser);
         if (link != NULL) {
             lookups_open_conv(l, link);
         } else if (has_ended || mk_chooser_hopeless(&l->chooser)) {

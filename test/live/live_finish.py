@@ -6,6 +6,8 @@
 PREVIOUS speaks the protocols of the last release.
 """
 import os
+import re
+import signal
 import sys
 import tomllib
 from pathlib import Path
@@ -17,6 +19,7 @@ from tap import PATIENCE, until
 PREVIOUS = os.path.abspath(sys.argv[2])
 HOSTS = ['north', 'south', 'east', 'west']
 QUORUM = HOSTS[:3]
+READS = 10
 
 
 def upgrade(h, host):
@@ -38,8 +41,37 @@ def begin(h, ordering):
     os.mkdir(ordering)
     os.chdir(ordering)
     h.program.update(dict.fromkeys(HOSTS, PREVIOUS))
-    h.found(HOSTS, trusts_all=ordering == 'raft')
+    h.found(HOSTS, trusts_all=ordering == 'raft', journals=True)
     put('first')
+
+
+def cut_off_west(h):
+    """If it heard of the new level, it would stop. Restarting it would lose the certificates that it serves."""
+    until(lambda: 'second' in must('history', FILE, '--key', 'operator.key', '--host', h.peer['west']), "West's journal")
+    h.nodes['west'].send_signal(signal.SIGSTOP)
+    h.kill(*QUORUM)
+    h.start(*QUORUM)
+
+
+def check_west_is_reported(host):
+    done = run('doctor', host)
+    said = ' '.join(done.out.split())
+    assert done.status == 1 and re.search(r'west \S+ was left out of an upgrade, and has only old data', said), done
+    assert 'must upgrade it' in said, done
+    done = run('committee', FILE)
+    assert done.status == 1 and '3 of 4 members vote' in done.out and 'was left out' in done.out, done
+
+
+def check_west_is_passed_over(h):
+    """A client begins with any host, so one read proves little."""
+    put('fourth')
+    frozen = must('history', FILE, '--key', 'operator.key', '--host', h.peer['west'])
+    assert 'first' in frozen and 'fourth' not in frozen, frozen
+    for _ in range(READS):
+        assert 'fourth' in must('history', FILE, '--key', 'operator.key')
+        assert 'fourth' in must('history', FILE, 'k', '--key', 'operator.key')
+        assert 'fourth' in must('get', FILE, 'k', '--stale')
+        assert 'fourth' in must('get', FILE, '--stale')
 
 
 def finish(h, ordering):
@@ -56,13 +88,26 @@ def finish(h, ordering):
     assert ask('upgrade', 'south', '--finish', '--yes')['missing'] == 1
     until(lambda: '2 of the 3 owners' in must('host', 'agree', 'north', '--list'), 'North to count them')
     assert h.own('north')['protocol'] == 8
+    if ordering == 'simplex':
+        cut_off_west(h)
     told = must('host', 'agree', 'east', '--yes', '--timeout', PATIENCE)
     assert 'begins protocol 9' in told and 'done in every committee' in told, told
     until(lambda: newest(h, QUORUM), 'the new level')
     put('third')
-    until(lambda: is_told_to_upgrade('west'), 'West to stop')
-    done = run('upgrade', 'north', '--finish', '--yes')
-    assert done.status == 1 and 'no host holds back' in done.err, done
+    if ordering == 'simplex':
+        h.nodes['west'].send_signal(signal.SIGCONT)
+    until(lambda: is_told_to_upgrade('west'), 'West to be refused')
+    assert 'Nothing is left to finish' in must('upgrade', 'north', '--finish', '--yes')
+    assert ask('upgrade', 'north', '--finish', '--yes') == {'hash': None, 'missing': 0}
+    if ordering == 'raft':  # it may have stopped by itself
+        h.nodes['west'].terminate()
+        h.nodes['west'].wait()
+    check_west_is_reported('north')
+    if ordering == 'simplex':
+        done = run('upgrade', 'west', '--finish', '--yes')
+        assert done.status == 1 and 'upgrade it first' in done.err, done
+        check_west_is_reported('west')
+        check_west_is_passed_over(h)
     upgrade(h, 'west')
     until(lambda: newest(h, HOSTS), 'West to return')
     must('committee', FILE, '--wait')

@@ -93,13 +93,17 @@ static void expect_temporary_error(struct mk_journal_reader *r)
 static void test_a_liar_cannot_end_a_reader_while_an_honest_host_is_away(void **state)
 {
     struct mk_journal_reader *follower, *newcomer;
+    struct mk_journal_page page;
 
     (void)state;
     bed_open((struct bed_options){10, true, .keepers = BED_ALL_HOSTS});
     bed_write(10);
     world_run(bed.w, 2000);
     follower = bed_reader((struct mk_journal_request){0});
-    bed_assert(read_page(follower) == 0);
+    do {
+        bed_assert(mk_journal_read_wait(follower, &page, &(struct mk_journal_step){0, 30000},
+                                        &bed.fault) == 0);
+    } while (page.more);
     begin_lying();
     load_present();
     told.lineage.deployment.b[0] ^= 1;

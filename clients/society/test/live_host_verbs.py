@@ -43,7 +43,7 @@ def quorum(team):
     team.founder.says('has taken trust')
     until(lambda: run('committee', 'team', '--component', 'names', cwd=team.folder).status == 0
           and len(trusts(team)) == 12 and all(trusts(team)), 'three hosts with the trust')
-    assert 'no host holds back' in team.does('upgrade', 'team', '--finish', '--yes', status=1)
+    until(lambda: 'Nothing is left to finish' in run('upgrade', 'team', '--finish', '--yes', cwd=team.folder).out, 'the newest protocol')
     proposal = team.ask('host', 'quorum', 'team', 'two-thirds')['hash']
     assert not any('raised' in trust for trust in trusts(team))
     until(lambda: proposal in team.does('host', 'agree', 'carol-host', '--list', '--json'), 'the proposal')

@@ -267,8 +267,8 @@ static void network_check_build(struct doctor *d, const json_t *node)
     if (theirs[0] != '\0' && strcmp(theirs, mk_build_id(ours)) != 0)
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
                     "if a feature is missing, upgrade the older side and restart it",
-                    "%s runs another build (%s, protocol %lld) than this program (%s)",
-                    network_host(d, node), theirs, number_of(node, "newest_protocol"), ours);
+                    "%s runs another build (%s) than this program (%s)", network_host(d, node),
+                    theirs, ours);
 }
 
 static void network_check_disk(struct doctor *d, const json_t *node,

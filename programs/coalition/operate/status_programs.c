@@ -1,6 +1,7 @@
 /* status_programs.c - see status_programs.h. */
 #include "status_programs.h"
 
+#include <internal/reports.h>
 #include <internal/restarts.h>
 #include <mosaik/text.h>
 
@@ -16,12 +17,12 @@ static bool programs_is_native(const struct health_member *m)
            mk_peer_code(m->status, &m->said->deployment) == NULL;
 }
 
-static void programs_add(json_t *findings, const char *kind, const struct mk_buf *what,
-                         const char *next, json_t *by)
+static void programs_add(json_t *findings, const char *kind, const char *verdict,
+                         const struct mk_buf *what, const char *next, json_t *by)
 {
     json_array_append_new(findings,
                           json_pack("{s:s, s:s, s:o, s:s, s:O, s:b}", "kind", kind, "verdict",
-                                    "warning", "what", json_text(mk_buf_str(what)), "next", next,
+                                    verdict, "what", json_text(mk_buf_str(what)), "next", next,
                                     "reported_by", by, "confirmed", true));
 }
 
@@ -42,7 +43,7 @@ static void programs_add_late(json_t *findings, const struct health *h, uint64_t
         json_array_append_new(late, json_id(peer));
     }
     if (n > 0)
-        programs_add(findings, "late_program", &what,
+        programs_add(findings, "late_program", "warning", &what,
                      "its owner agrees to the upgrade with `coalition host agree NODE`; without a "
                      "proposal, it restarts the node with the new program",
                      late);
@@ -92,11 +93,53 @@ static void programs_add_held_back(json_t *findings, const struct health *h)
             json_array_append_new(by, json_id(&h->verdict.members[k].peer));
     if (what.n > 0)
         programs_add(
-            findings, "held_back", &what,
+            findings, "held_back", "warning", &what,
             "its owner upgrades and starts it; to go on without it, the owners of a quorum "
             "of upgraded hosts run `coalition upgrade NODE --finish`",
             by);
     json_decref(by);
+    mk_buf_done(&what);
+}
+
+/* The verdict denies a member the vote that it claims only if it lacks the rules in force. */
+static bool programs_is_left_out(const struct health *h, unsigned i)
+{
+    const struct health_member *m = &h->members[i];
+    const uint64_t in_force = mk_reports_median(&h->reports, "protocol");
+    unsigned n = 0;
+
+    if (h->verdict.members[i].votes || m->said->has_ended)
+        return false;
+    if (m->component != NULL)
+        return mk_component_votes(m->said) ||
+               (m->status->newest_protocol != 0 && m->status->newest_protocol < in_force);
+    for (unsigned k = 0; k < h->n; k++) {
+        const struct mk_reported_link *seen =
+            mk_component_link(h->members[k].said, &h->verdict.members[i].peer);
+
+        n += seen != NULL && seen->protocol != 0 && seen->protocol < in_force;
+    }
+    return 2 * n > h->n;
+}
+
+static void programs_add_left_out(json_t *findings, const struct health *h)
+{
+    struct mk_buf what = {0};
+    json_t *left = json_array();
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct mk_peer *peer = &h->verdict.members[i].peer;
+
+        if (!programs_is_left_out(h, i))
+            continue;
+        mk_buf_printf(&what, "%s%.16s was left out of an upgrade, and has only old data",
+                      what.n > 0 ? "; " : "", MK_HEX(peer));
+        json_array_append_new(left, json_id(peer));
+    }
+    if (what.n > 0)
+        programs_add(findings, "left_out", "problem", &what,
+                     "its owner must upgrade it; it then catches up by itself", left);
+    json_decref(left);
     mk_buf_done(&what);
 }
 
@@ -138,7 +181,7 @@ static void programs_add_different(json_t *findings, const struct health *h)
         json_array_append_new(by, json_id(&h->verdict.members[i].peer));
     }
     if (what.n > 0)
-        programs_add(findings, "different_programs", &what,
+        programs_add(findings, "different_programs", "warning", &what,
                      "compare their source, and restart the odd one with the others' program "
                      "before a result differs",
                      by);
@@ -161,7 +204,7 @@ static void programs_add_failing(json_t *findings, const struct health *h)
     }
     mk_buf_put_str(&what, "a rule has failed in the last ten minutes, and refused its input");
     if (json_array_size(by) > h->n / 2)
-        programs_add(findings, "failing_rule", &what,
+        programs_add(findings, "failing_rule", "warning", &what,
                      "read the reason in a member's log, or with `coalition failures`, and correct "
                      "the rule",
                      by);
@@ -179,6 +222,7 @@ void status_programs_add(json_t *findings, const struct health *h, bool is_organ
     }
     programs_add_late(findings, h, newest);
     programs_add_held_back(findings, h);
+    programs_add_left_out(findings, h);
     programs_add_failing(findings, h);
     if (is_organism)
         programs_add_different(findings, h);

@@ -5,8 +5,9 @@
 
 #include "health.h"
 
-/** Appends findings of the kinds `late_program`, `different_programs` and `failing_rule`, in the
- * form of status_health_of(). They compare all members' reports, so it does not matter who leads.
+/** Appends findings of the kinds `late_program`, `held_back`, `left_out`, `different_programs` and
+ * `failing_rule`, in the form of status_health_of(). They compare all members' reports, so it does
+ * not matter who leads.
  */
 void status_programs_add(json_t *findings, const struct health *h, bool is_organism);
 

@@ -7,6 +7,7 @@
 #include "upgrade/upgrade.h"
 
 #include <internal/cleanup.h>
+#include <internal/levels.h>
 #include <internal/libc.h>
 #include <internal/restarts.h>
 #include <mosaik/text.h>
@@ -37,7 +38,8 @@ static void finish_put_effects(const struct proposal_site *s, struct mk_buf *tex
         }
         mk_buf_put_str(text, ".\n");
     }
-    mk_buf_put_str(text, "A host that lacks these rules stops serving until its owner upgrades it. "
+    mk_buf_put_str(text, "A host that lacks these rules has no vote and gets no new data until its "
+                         "owner upgrades it. "
                          "This cannot be undone.\n");
 }
 
@@ -70,6 +72,37 @@ static int finish_order(const void *a, const void *b)
                      &((const struct mk_proposal_committee *)b)->deployment);
 }
 
+/* No host holds anything back. That is a success only if the node's newest rules are in force. */
+static int finish_report_nothing(const struct mk_peer_status *node, const char *component,
+                                 bool json)
+{
+    const struct mk_component_status *c;
+    size_t n = 0;
+
+    if (node->newest_protocol < MK_PROTOCOL_NEWEST)
+        return complain(STATUS_CHECK, "your node runs an older program; upgrade it first");
+    for (size_t i = 0; (c = mk_peer_component_at(node, i)) != NULL; i++) {
+        if (c->has_ended || (component != NULL && strcmp(component, c->label) != 0))
+            continue;
+        if (c->protocol < node->newest_protocol ||
+            (c->awaits_revision && mk_peer_code(node, &c->deployment) == NULL))
+            return complain(STATUS_CHECK,
+                            "%s has not begun what your node runs, but your node knows of no host "
+                            "that holds it back; see `coalition status`",
+                            c->label);
+        n++;
+    }
+    if (n == 0)
+        return complain(STATUS_CHECK, "your node does not run %s; see `coalition status`",
+                        component != NULL ? component : "any committee");
+    if (json)
+        print_json(json_pack("{s:n, s:i}", "hash", "missing", 0));
+    else
+        puts("Nothing is left to finish: what your node runs is in force. `coalition doctor` names "
+             "any host that was left out.");
+    return 0;
+}
+
 static int finish_propose(struct host_owner *o, const char *component, bool yes, bool json)
 {
     struct mk_proposal_committee committees[MK_PROPOSAL_COMMITTEES_MAX];
@@ -90,10 +123,7 @@ static int finish_propose(struct host_owner *o, const char *component, bool yes,
         committees[all.n++] = (struct mk_proposal_committee){c->deployment};
     }
     if (all.n == 0)
-        return complain(STATUS_CHECK,
-                        "no host holds back what your node runs%s%s; upgrade your node first, or "
-                        "see `coalition status`",
-                        component != NULL ? " in " : "", component != NULL ? component : "");
+        return finish_report_nothing(o->site.status, component, json);
     mk_sort(committees, all.n, sizeof *committees, finish_order); /* so owners propose the same */
     for (size_t i = 0; i < all.n; i++)
         goals[i] = finish_goal_of(o->site.status, &committees[i].deployment);

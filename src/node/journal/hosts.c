@@ -1,7 +1,8 @@
 /* hosts.c - whom a journal's reader asks (reader.h).
  *
  * It stays with a host while that has the next blocks. Otherwise it asks each other one, and only
- * then accepts the smallest gap, or an end that lies before the present. */
+ * then accepts the smallest gap, or an end that lies before the present. A host that is
+ * cut off does not know the present, so the end needs the word of several. */
 #include "node/journal/reader.h"
 
 #include "node/client/carried.h"
@@ -39,6 +40,28 @@ void mk_journal_begin_round(struct mk_journal_reader *r)
             h->state = MK_HOST_UNASKED;
     }
     r->accepts_gap = r->has_sought_successor = false;
+}
+
+void mk_journal_forget_ends(struct mk_journal_reader *r)
+{
+    for (struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
+        h->end = (struct mk_journal_place){0};
+        h->is_exhausted = false;
+    }
+}
+
+/* Half of the hosts include one of every majority. A complete read has asked the committee instead,
+ * and a reader that waits changes hosts between its reads. */
+bool mk_journal_may_end(struct mk_journal_reader *r)
+{
+    unsigned n = 0;
+
+    if (r->bond == NULL || r->is_complete || r->step.wait_ms > 0)
+        return true;
+    r->hosts[r->current].is_exhausted = true;
+    for (unsigned i = 0; i < r->n_hosts; i++)
+        n += r->hosts[i].is_exhausted;
+    return 2 * n >= r->n_hosts;
 }
 
 void mk_journal_hang_up(struct mk_journal_reader *r)
@@ -162,7 +185,7 @@ static unsigned hosts_next_unasked(const struct mk_journal_reader *r, bool *ret_
     for (unsigned k = 0; k < r->n_hosts; k++) {
         const unsigned i = (r->current + k) % r->n_hosts;
 
-        if (r->hosts[i].state != MK_HOST_UNASKED)
+        if (r->hosts[i].state != MK_HOST_UNASKED || r->hosts[i].is_exhausted)
             continue;
         if (r->read_folder != NULL || mk_net_link(r->net, &r->hosts[i].peer) != NULL)
             return i;
@@ -181,6 +204,15 @@ static const struct mk_journal_host *hosts_least_lacking(const struct mk_journal
             best = h;
     }
     return best;
+}
+
+static const struct mk_journal_host *hosts_find_exhausted(const struct mk_journal_reader *r)
+{
+    for (const struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
+        if (h->is_exhausted)
+            return h;
+    }
+    return NULL;
 }
 
 /* The first host that has failed with the earliest of these statuses; NULL if none has. */
@@ -246,8 +278,9 @@ static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *ret
 static bool hosts_await_link(const struct mk_journal_reader *r)
 {
     for (unsigned i = 0; i < r->n_hosts; i++) {
-        if (r->hosts[i].state != MK_HOST_UNASKED &&
-            (r->hosts[i].state != MK_HOST_FAILED || r->hosts[i].status != MK_ENOTFOUND))
+        if (r->hosts[i].is_exhausted ||
+            (r->hosts[i].state != MK_HOST_UNASKED &&
+             (r->hosts[i].state != MK_HOST_FAILED || r->hosts[i].status != MK_ENOTFOUND)))
             return mk_now(r->env) < r->opened_ns + HOSTS_LINK_NS;
     }
     return true;
@@ -287,6 +320,7 @@ int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_f
     while (r->conv == NULL && !r->has_page) {
         const struct mk_journal_host *gap = hosts_least_lacking(r, MK_HOST_HAS_GAP);
         const struct mk_journal_host *behind = hosts_least_lacking(r, MK_HOST_IS_BEHIND);
+        const struct mk_journal_host *exhausted = hosts_find_exhausted(r);
         bool awaits_link = false;
         const unsigned next = hosts_next_unasked(r, &awaits_link);
 
@@ -302,6 +336,9 @@ int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_f
             hosts_ask(r, (unsigned)(gap - r->hosts));
         } else if (behind != NULL) {
             mk_journal_take_end(r, behind->lacks);
+        } else if (exhausted != NULL) {
+            r->current = (unsigned)(exhausted - r->hosts);
+            mk_journal_take_end(r, 0);
         } else if (mk_now(r->env) + 2 * HOSTS_RETRY_NS < r->deadline_ns && hosts_have_unready(r)) {
             mk_carried_doubt(r->bond);
             mk_journal_begin_round(r);

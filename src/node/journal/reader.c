@@ -235,7 +235,7 @@ static void reader_bond_moved(struct mk_bond_part *p)
     mk_journal_begin_round(r);
     r->awaits_successor = false;
     r->opened_ns = mk_now(r->env);
-    r->end = (struct mk_journal_place){0};
+    mk_journal_forget_ends(r);
     mk_journal_wake(r);
 }
 

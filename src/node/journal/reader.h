@@ -14,6 +14,10 @@ struct mk_journal_host {
     int status;     /* FAILED; MK_ESIGNATURE lasts */
     struct mk_fault why;
     bool is_unready; /* FAILED, but it may answer soon */
+
+    /* These two last until a page says that there is no more. */
+    struct mk_journal_place end; /* the present, as it first gave it; deployment 0: unknown */
+    bool is_exhausted;           /* the reader has all that it had then */
 };
 
 /** The newest version of one surface. */
@@ -54,7 +58,6 @@ struct mk_journal_reader {
     struct mk_arena lineage_mem;
     struct mk_journal_place place; /* up to which it has searched; not before the cursor */
     struct mk_peer searcher;       /* the host whose word that is */
-    struct mk_journal_place end;   /* the present, as a host gave it; deployment 0: unknown */
     unsigned idle_pages;           /* in a row, without a block */
     bool had_gap;
     bool awaits_successor; /* a marker has announced one, and the bond has not moved yet */
@@ -107,6 +110,10 @@ void mk_journal_wake(struct mk_journal_reader *r);
 void mk_journal_list_hosts(struct mk_journal_reader *r, struct mk_peers peers);
 /** Forgets what they have said about the last place. */
 void mk_journal_begin_round(struct mk_journal_reader *r);
+/** Forgets where their journals end. */
+void mk_journal_forget_ends(struct mk_journal_reader *r);
+/** The present host has no more. Is that enough to end, or must another be asked? */
+bool mk_journal_may_end(struct mk_journal_reader *r);
 /** Asks the next host, or concludes from what all have said. Returns an error of the read; else a
  * page is ready, or *ret_ns says when to call again. */
 int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_fault *reterr);

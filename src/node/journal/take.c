@@ -199,7 +199,7 @@ static void take_end_page(struct mk_journal_reader *r, bool more)
         r->page.resumes_ms = 0;
     mk_cursor_print(r->page.cursor, &r->check.at);
     if (!more)
-        r->end = (struct mk_journal_place){0};
+        mk_journal_forget_ends(r);
     r->has_page = r->has_begun = true;
 }
 
@@ -217,7 +217,7 @@ static bool take_has_more(const struct mk_journal_reader *r)
         return true;
     return mk_journal_shortfall(r) > 0 ||
            ((!r->is_complete || r->check.ends.receipts == 0) &&
-            mk_place_precedes(r->check.committees, r->place, r->end));
+            mk_place_precedes(r->check.committees, r->place, r->hosts[r->current].end));
 }
 
 /* The host has nothing after the reader's place. */
@@ -234,7 +234,7 @@ static void take_nothing(struct mk_journal_reader *r, const struct mk_journal_an
     } else if (behind > 0) {
         r->hosts[r->current].state = MK_HOST_IS_BEHIND;
         r->hosts[r->current].lacks = behind;
-    } else {
+    } else if (mk_journal_may_end(r)) {
         mk_journal_take_end(r, 0);
         if (r->step.wait_ms > 0) /* or a host that has stopped would keep a follower waiting */
             r->current = (r->current + 1) % r->n_hosts;
@@ -247,10 +247,11 @@ static void take_answer(struct mk_journal_reader *r, const struct mk_journal_ans
     const struct mk_committees all = r->check.committees;
     const bool knew_ends = r->check.knows_ends, has_blocks = blocks->n > 0;
     const struct mk_journal_place was = r->place;
+    struct mk_journal_host *host = &r->hosts[r->current];
     size_t n;
 
-    if (r->end.deployment == 0)
-        r->end = (struct mk_journal_place){mk_short_id(&r->anchor.deployment), a->present};
+    if (host->end.deployment == 0)
+        host->end = (struct mk_journal_place){mk_short_id(&r->anchor.deployment), a->present};
     if (r->check.is_selection && a->missing > 0 && take_refuses_gap(r, a->missing))
         return;
     n = take_blocks(r, blocks);
@@ -281,7 +282,7 @@ static void take_answer(struct mk_journal_reader *r, const struct mk_journal_ans
     take_note_rotation(r);
     if (r->surface.some)
         take_select(r);
-    take_end_page(r, take_has_more(r));
+    take_end_page(r, take_has_more(r) || !mk_journal_may_end(r));
 }
 
 void mk_journal_take(struct mk_journal_reader *r)

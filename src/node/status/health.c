@@ -9,6 +9,7 @@
 #include <internal/following.h>
 #include <internal/peer_status.h>
 #include <internal/reports.h>
+#include <internal/restarts.h>
 #include <internal/skips.h>
 #include <mosaik/health.h>
 
@@ -31,6 +32,7 @@ struct health_member {
     const struct mk_component_status *c; /* in node; mk_no_component: the node does not run it */
     const struct mk_reports *all;        /* of its committee */
     bool is_contradicted;
+    bool is_left_out; /* its program lacks the protocol or the revision that is in force */
 };
 
 static bool health_leads(const struct health_member *m)
@@ -57,6 +59,8 @@ static bool health_knows_more(const struct health_member *a, const struct health
 
     if (a->is_contradicted != b->is_contradicted)
         return b->is_contradicted;
+    if (a->is_left_out != b->is_left_out)
+        return b->is_left_out;
     if (a->c->is_blocked_by_disk != b->c->is_blocked_by_disk)
         return b->c->is_blocked_by_disk;
     if (health_leads(a) != health_leads(b))
@@ -159,7 +163,9 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
     const char *lacks = m->c->not_caught_up;
     const struct mk_code_problem *code = mk_peer_code_problem(m->node, &best->c->deployment);
 
-    if (m->node == NULL)
+    if (m->node == NULL && m->is_left_out)
+        health_say(h, "%.16s does not answer, and was left out of an upgrade: upgrade it", peer);
+    else if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
     else if (code != NULL && code->has_member)
         health_say(h, "%.16s %s%s%s", peer, code->text,
@@ -174,6 +180,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         return; /* health_check_disk() has named the cause */
     else if (health_is_downgraded(m))
         health_say(h, "%.16s runs code that is older than its data: upgrade it", peer);
+    else if (m->is_left_out)
+        health_say(h, "%.16s was left out of an upgrade: upgrade it", peer);
     else if (!mk_component_votes(m->c))
         health_say(h, "%.16s has no vote (%s)", peer, m->c->state_name);
     else if (m->is_contradicted)
@@ -486,9 +494,35 @@ static struct health_member health_read(struct mk_health_member *ret, struct mk_
     (void)mk_peer_unhex(&m.peer, (struct mk_str){address.p, 64});
     ret->peer = m.peer;
     ret->component = c != NULL ? (int)(c - node->components) : -1;
-    ret->votes = mk_component_votes(m.c);
     ret->applied = m.c->applied;
     return m;
+}
+
+/* The others may refuse such a member before it hears of the new rules. It then says that it votes.
+ */
+static bool health_is_left_out(const struct mk_health *h, const struct health_member *members,
+                               const struct health_member *m)
+{
+    const uint64_t known = mk_reported_revision_of(m->c).known;
+    unsigned ahead = 0;
+
+    if (m->node == NULL) { /* one that does hear of them stops */
+        for (unsigned i = 0; i < h->n; i++) {
+            const struct mk_reported_link *seen = mk_component_link(members[i].c, &m->peer);
+
+            ahead += seen != NULL && seen->protocol != 0 && seen->protocol < members[i].c->protocol;
+        }
+        return 2 * ahead > h->n;
+    }
+    if (m->c == &mk_no_component || m->c->has_ended)
+        return false;
+    if (m->node->newest_protocol != 0 &&
+        m->node->newest_protocol < mk_reports_median(m->all, "protocol"))
+        return true;
+    for (unsigned i = 0; i < h->n; i++)
+        ahead += mk_reported_revision_of(members[i].c).in_force > known;
+    return 2 * ahead > h->n && mk_component_votes(m->c) &&
+           mk_peer_code(m->node, &m->c->deployment) == NULL;
 }
 
 static void health_choose_best(struct mk_health *h, struct health_member *members)
@@ -541,8 +575,14 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         ret->lost += m->c->lacks_log && m->c->state != MK_REPORTED_BLANK &&
                      !health_failed_for_space(m) && !health_is_downgraded(m) &&
                      mk_peer_code_problem(m->node, &deployment) == NULL;
-        ret->voting += mk_component_votes(m->c);
-        connected += mk_component_votes(m->c) && !m->c->is_blocked_by_disk &&
+    }
+    for (unsigned i = 0; i < ret->n; i++) {
+        struct health_member *m = &members[i];
+
+        m->is_left_out = health_is_left_out(ret, members, m);
+        ret->members[i].votes = mk_component_votes(m->c) && !m->is_left_out;
+        ret->voting += ret->members[i].votes;
+        connected += ret->members[i].votes && !m->c->is_blocked_by_disk &&
                      m->c->why.cause != MK_WHY_NO_MAJORITY;
     }
     health_choose_best(ret, members);

@@ -3,6 +3,7 @@
 
 #include "group/group.h"
 
+#include <internal/levels.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -475,6 +476,8 @@ struct mk_peer_status *mk_peer_status_of(const json_t *json)
                                  .newest_protocol = peer_number(json, "newest_protocol"),
                                  .is_forwarded = peer_has(json, "through"),
                                  .owners = 1};
+    if (s->newest_protocol != 0) /* 0.7.0 reports 6, although it speaks what its link needs */
+        s->newest_protocol = mk_max(s->newest_protocol, MK_PROTOCOL_OLDEST);
     s->components =
         peer_room(&s->n_components, list, MK_STATUS_ITEMS_MAX, sizeof *s->components, &s->arena);
     for (size_t i = 0; i < s->n_components; i++)
