@@ -18,8 +18,8 @@ extern "C" {
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr);
 /** Checks that a handshake has this pin (64 hex digits), which covers its calls and the keys of its
- * hosts and operators, but not those of ticket issuers. A trust fingerprint works too, and covers
- * no calls. Call it right after coa_file_open(). MK_EINVALID: it is no pin. MK_EIDENTITY: it is
+ * hosts, operators and ticket issuers. A trust fingerprint works too, and covers neither calls nor
+ * issuers. Call it right after coa_file_open(). MK_EINVALID: it is no pin. MK_EIDENTITY: it is
  * another file's, or the coalition's fingerprint, which covers no keys. */
 MK_NODISCARD int coa_file_check_pin(const struct coa_coalition_file *f, const char *pin,
                                     struct mk_fault *reterr);

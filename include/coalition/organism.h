@@ -50,8 +50,8 @@ int coa_fail(struct coa_context *c, const char *why);
 int coa_halt(struct coa_context *c, const char *why);
 
 /** Who sent this command or query; never NULL. For a query it is the key that the client proved to
- * the answering member, or that member's own if its driver asks. If a member of release 0.4 or
- * earlier passed the query on, the key is unknown: the query is then refused, whatever the rule
+ * the answering member, or that member's own if its driver asks. If another member passed the
+ * query on, the key is unknown: the query is then refused, whatever the rule
  * returns. In any other rule this has the effect of coa_fail(). Both give a key of zeros. */
 const struct mk_peer *coa_caller(struct coa_context *c);
 

@@ -3,8 +3,8 @@
  * A coalition's own fingerprint covers no keys, so anybody can run a committee with the same one.
  * The trust fingerprint adds the keys. The client fingerprint also adds the published calls, since
  * false ones would make a client sign another command than it means. The full fingerprint adds the
- * calls' defaults, and is what a handshake publishes as its `pin`. Users have stored all three.
- * Nothing here does I/O. */
+ * calls' defaults. Users have stored all three. A handshake's `pin` is the full fingerprint, to
+ * which it adds the keys of any ticket issuers. Nothing here does I/O. */
 #ifndef INTERNAL_PIN_H
 #define INTERNAL_PIN_H
 

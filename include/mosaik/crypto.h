@@ -84,10 +84,6 @@ int mk_pbkdf2_sha256(uint8_t ret[32], struct mk_str password, struct mk_bytes sa
  * Points count as public. A result may be the same object as an argument. */
 struct mk_suite;
 extern const struct mk_suite mk_ristretto255, mk_ed25519, mk_secp256k1, mk_bls_g1, mk_bls_g2;
-/** Returns 0, because every build has every suite.
- *
- * Up to 0.3.0 a build could lack BLS12-381, and this returned MK_ENOTSUP. */
-MK_NODISCARD int mk_suite_check(const struct mk_suite *s, struct mk_fault *reterr);
 
 /** Little-endian in every suite, and below its order. */
 struct mk_scalar {

@@ -40,8 +40,7 @@ struct mk_read_request {
 };
 
 /** Blocks. *ret is given; end it with mk_read_end(). MK_ENOTSUP, with MK_CAUSE_NOT_CERTIFIED: the
- * members run an older release, or the bond reads through replicas. Other errors are those of
- * mk_query_wait(). */
+ * bond reads through replicas. Other errors are those of mk_query_wait(). */
 MK_NODISCARD int mk_read_begin_wait(struct mk_bond *b, struct mk_read_transaction **ret,
                                     const struct mk_read_request *request, struct mk_fault *reterr);
 

@@ -13,12 +13,6 @@
 
 #define SUITE_DIGIT 31u /* any number of this many bytes is below every order */
 
-int mk_suite_check(const struct mk_suite *s, struct mk_fault *reterr)
-{
-    (void)s, (void)reterr;
-    return 0;
-}
-
 /* --- scalars --------------------------------------------------------------------------------- */
 
 /* Horner's rule, from the most significant digit. */

@@ -19,12 +19,6 @@ static const struct group {
   g2 = {&mk_bls_g2, ORDER_BLS};
 static const struct mk_point identity;
 
-static const struct mk_suite *suite_of(const struct group *g)
-{
-    assert_int_equal(mk_suite_check(g->suite, NULL), 0);
-    return g->suite;
-}
-
 static struct mk_scalar apply(const struct mk_suite *s, struct mk_scalar a, char op,
                               struct mk_scalar b)
 {
@@ -74,7 +68,7 @@ static void assert_modular(const struct group *g, struct mk_scalar got, struct m
 
 static void test_scalars(void **state)
 {
-    const struct mk_suite *s = suite_of(*state);
+    const struct mk_suite *s = ((const struct group *)*state)->suite;
     struct mk_scalar a, b;
     uint8_t wide[100];
 
@@ -102,7 +96,7 @@ static void test_scalars(void **state)
 
 static void test_points(void **state)
 {
-    const struct mk_suite *s = suite_of(*state);
+    const struct mk_suite *s = ((const struct group *)*state)->suite;
 
     for (unsigned i = 0; i < SAMPLES * SAMPLES; i++) {
         struct mk_scalar a = sample(s, i / SAMPLES), b = sample(s, i % SAMPLES);
@@ -127,7 +121,7 @@ static void test_points(void **state)
 
 static void test_pairing_is_bilinear(void **state)
 {
-    const struct mk_suite *s1 = suite_of(&g1), *s2 = g2.suite;
+    const struct mk_suite *s1 = g1.suite, *s2 = g2.suite;
     const struct mk_scalar one = {{1}};
     struct mk_point base = times(s2, one, NULL);
 

@@ -134,7 +134,7 @@ impl<C: Value> Context<C> {
 
     /// Who sent the command or the query. Any other rule fails if it calls this.
     ///
-    /// A query that a member of release 0.4 or earlier passed on has no known sender. It is then
+    /// A query that another member passed on has no known sender. It is then
     /// refused, whatever the rule returns.
     pub fn caller(&self) -> PeerId {
         let mut key = [0; 32];
