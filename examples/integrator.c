@@ -133,7 +133,6 @@ static void write_entry(const struct coa_coalition_ids *ids, const struct mk_key
     struct mk_buf ticket = {0};
     uint64_t seq = 0;
 
-    /* The pin does not cover the issuer's keys, but the Chronicle checks a ticket itself. */
     must(coa_know_issuers(&file, ids, mk_network_issuers(net), &fault), "issuer");
     must(mk_issuer_request_wait(net, &ticket, &request, WAIT_MS, &fault), "issuer");
     must(mk_network_renew(net, &(struct mk_bytes){ticket.p, ticket.n}, 1, &fault), "ticket");

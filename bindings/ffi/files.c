@@ -87,15 +87,6 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return coa_file_expect(ret, mk_str_of(MK_HEX(&pin)), path, mkf_fault(err));
 }
 
-bool mkf_believes_issuers(const struct coa_coalition_file *f, const char *expect)
-{
-    struct coa_pins own;
-    struct mk_id pin;
-
-    return expect == NULL || (mkf_parse_id(&pin, "the expected pin", expect, NULL) == 0 &&
-                              coa_file_pins(f, &own) && mk_id_eq(&pin, &own.full));
-}
-
 #define FILES_FETCH_MS 5000u
 
 /** A member that is down leaves f as it is: its bond says so later. */
@@ -152,7 +143,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     struct mk_arena arena = {0};
     struct coa_coalition_ids ids;
     struct coa_component c;
-    const bool believes_issuers = mkf_believes_issuers(f, expect); /* before a fetch changes f */
+    const bool believes_issuers = coa_file_pins_issuers(f, expect); /* before a fetch changes f */
     int rv;
 
     coa_coalition_derive(&f->config, &ids, NULL);

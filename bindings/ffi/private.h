@@ -62,7 +62,5 @@ void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);
 struct coa_coalition_file;
 /** coa_file_open() from the disk. */
 int mkf_open_file(struct coa_coalition_file *ret, const char *path, char *err);
-/** Is `expect` NULL, or a pin of f that covers the keys of its ticket issuers? */
-bool mkf_believes_issuers(const struct coa_coalition_file *f, const char *expect);
 
 #endif

@@ -2,6 +2,7 @@
 #include "ffi/private.h"
 
 #include <coalition/bind.h>
+#include <internal/pin.h>
 #include <mosaik/issuance.h>
 
 /** Tells the agent's network of the file's issuer, and fills in the root and the audience. */
@@ -39,7 +40,7 @@ int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect
     struct mk_buf ticket = {0}; /* not a->lent, which other threads may use during the wait */
     int rv = mkf_file_open(&file, path, expect, err);
 
-    if (rv == 0 && !mkf_believes_issuers(&file, expect))
+    if (rv == 0 && !coa_file_pins_issuers(&file, expect))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
                       "the expected value does not cover the ticket issuer; ask the operator for "
                       "the pin that `coalition handshake` prints now");

@@ -80,17 +80,6 @@ static int connect_open_network(struct browser_request *r, const json_t *json)
     return rv;
 }
 
-/* The issuers' keys are believed only under a pin that covers them, or under none. */
-static bool connect_believes_issuers(const struct coa_coalition_file *f, const json_t *json)
-{
-    struct coa_pins own;
-    struct mk_id pin;
-
-    return json_object_get(json, "expect") == NULL ||
-           (mk_id_unhex(&pin, web_get_str(json, "expect")) == 0 && coa_file_pins(f, &own) &&
-            mk_id_eq(&pin, &own.full));
-}
-
 static int connect_add_components(struct browser_client *c, const json_t *json,
                                   struct mk_fault *reterr)
 {
@@ -115,7 +104,7 @@ static int connect_add_components(struct browser_client *c, const json_t *json,
                 k->n_surfaces++;
         }
     }
-    if (!connect_believes_issuers(&c->file, json))
+    if (!coa_file_pins_issuers(&c->file, json_string_value(json_object_get(json, "expect"))))
         return 0;
     return coa_know_issuers(&c->file, &ids, mk_network_issuers(c->network), reterr);
 }

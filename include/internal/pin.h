@@ -72,6 +72,10 @@ int coa_file_refuse_pin(const struct coa_coalition_file *f, const struct mk_id *
 [[nodiscard]] int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect,
                                   const char *name, struct mk_fault *reterr);
 
+/** May a client believe the file's ticket issuers? It may if `expect`, a pin in hex, covers them,
+ * or is NULL. */
+bool coa_file_pins_issuers(const struct coa_coalition_file *f, const char *expect);
+
 /* A pin covers the keys of each component's reference. A client that takes keys from elsewhere in
  * the file calls one of these first. MK_EIDENTITY: those keys could be forged. */
 

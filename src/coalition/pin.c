@@ -284,6 +284,15 @@ enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct 
     return COA_PIN_CLIENT;
 }
 
+bool coa_file_pins_issuers(const struct coa_coalition_file *f, const char *expect)
+{
+    struct coa_pins own;
+    struct mk_id pin;
+
+    return expect == NULL || (mk_id_unhex(&pin, mk_str_trim(mk_str_of(expect))) == 0 &&
+                              coa_file_pins(f, &own) && mk_id_eq(&pin, &own.full));
+}
+
 /* No message shows the file's own pin, since a forger would have chosen that. */
 int coa_file_refuse_pin(const struct coa_coalition_file *f, const struct mk_id *pin,
                         const char *name, struct mk_fault *reterr)

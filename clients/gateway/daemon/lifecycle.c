@@ -71,14 +71,9 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
     return rv;
 }
 
-/* The issuers' keys are believed only under a pin that covers them, or under none. */
 static int door_know_issuers(struct door *d, const char *expect, struct mk_fault *reterr)
 {
-    struct coa_pins own;
-    struct mk_id pin;
-
-    if (expect != NULL && !(mk_id_unhex(&pin, mk_str_of(expect)) == 0 &&
-                            coa_file_pins(&d->catalog.file, &own) && mk_id_eq(&pin, &own.full)))
+    if (!coa_file_pins_issuers(&d->catalog.file, expect))
         return 0;
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }

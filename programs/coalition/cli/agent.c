@@ -214,16 +214,6 @@ static const char *agent_suggest_key(struct agent *a, const char *path)
                            target_fill("@", hosts));
 }
 
-/* The issuers' keys are believed only under a pin that covers them, or under none. */
-static bool agent_believes_issuers(const struct coa_coalition_file *f, const char *expect)
-{
-    struct coa_pins own;
-    struct mk_id pin;
-
-    return expect == NULL || (mk_id_unhex(&pin, mk_str_trim(mk_str_of(expect))) == 0 &&
-                              coa_file_pins(f, &own) && mk_id_eq(&pin, &own.full));
-}
-
 static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
 {
     struct mk_fault fault = {{0}};
@@ -267,7 +257,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
-    if (rv == 0 && agent_believes_issuers(&a->file, r->expect))
+    if (rv == 0 && coa_file_pins_issuers(&a->file, r->expect))
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
         complain_as_client(a->has_key ? &a->key.peer : NULL, agent_suggest_key(a, path));
