@@ -158,11 +158,11 @@ static const char *const join_help[] = {
     "--new-key: With a directory, replace the key of the member --name",
     "--keep-key: Join with this key, such as a read replica's, instead of a new one",
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
-    "--offline: Let the agent read a copy and queue changes while no host answers; the default, "
-    "except for a job",
+    ("--offline: Let the agent read a copy and queue changes while no host answers; the default, "
+     "except for a job"),
     "--no-offline: Turn that off",
-    "--keep-tasks: Keep a task for the agent for a day after its claim runs out; the default, "
-    "except for a job",
+    ("--keep-tasks: Keep a task for the agent for a day after its claim runs out; the default, "
+     "except for a job"),
     "--no-keep-tasks: Turn that off",
     HELP_ACCEPT,
     NULL};
