@@ -11,7 +11,7 @@ foreach tool : ['check-lint', 'check-js', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['static', 'lint'], timeout: 300)
 endforeach
 # Every file has passed in that commit, and checking them all again takes 20 minutes of CPU time.
-test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--since', 'a75c4036b'],
+test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--since', 'd86a8b400'],
      suite: ['static', 'lint'], timeout: 1500)
 test('check-includes', python, args: [root / 'tools' / 'check-includes', meson.project_build_root()],
      suite: ['static', 'lint'], timeout: 900)
