@@ -4,6 +4,7 @@
 #include "options.h"
 
 #include <internal/probes.h>
+#include <mosaik/cause.h>
 #include <string.h>
 
 void health_put_name(json_t *o)
