@@ -3,8 +3,8 @@
 #include "host_names.h"
 #include "options.h"
 
+#include <internal/cause.h>
 #include <internal/probes.h>
-#include <mosaik/cause.h>
 #include <string.h>
 
 void health_put_name(json_t *o)
