@@ -31,9 +31,10 @@ class Society:
 
     def start(self, program, name):
         self.stop(name)
-        kind, ready = ('society', 'ready:') if name in (*HOSTS, 'erin') else ('agent', 'running')
+        host = ('host', 'start', '--unsupervised') if program == NEW else ('society', 'run')
+        words, ready = (host, 'ready:') if name in (*HOSTS, 'erin') else (('agent', 'run'), 'running')
         with open(f'{name}.log', 'w') as log:
-            self.processes[name] = subprocess.Popen([program, kind, 'run', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.processes[name] = subprocess.Popen([program, *words, name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.programs[name] = program
         until(lambda: ready in Path(f'{name}.log').read_text(), name)
 
