@@ -130,10 +130,10 @@ def full_disk(_):
     supervisor = start('disk/team')['pid']
     first = processes('--unsupervised')
     Path('disk/filler').write_bytes(bytes(shutil.disk_usage('disk').free - (6 << 20)))
-    until(lambda: 'works once the host has room' in run('agent', 'do', 'alice', 'post_task', os.urandom(8).hex()).out,
+    until(lambda: 'works once the host has room' in run('agent', 'do', 'alice', 'post_task', os.urandom(8).hex()).err,
           'a refusal that says what to do')
     repeated = 'post_task', 'afterwards', '--once', 'refused-first'
-    assert 'works once the host has room' in run('agent', 'do', 'alice', *repeated).out
+    assert 'works once the host has room' in run('agent', 'do', 'alice', *repeated).err
     with contextlib.suppress(OSError):
         Path('disk/filler').write_bytes(bytes(96 << 20))
     until(lambda: run('agent', 'do', 'alice', 'post_task', os.urandom(30000).hex(), '--timeout', 2)
