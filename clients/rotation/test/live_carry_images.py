@@ -51,7 +51,7 @@ def retire(h, old, new, *more):
 
 
 def carry(h, old, new):
-    args = rotation(old, new, '--keep-state')
+    args = rotation(old, new)
     checked(*args, '--until', 'drain')
     checked(*retire(h, old, new, *WAIT))
     assert 'the rotation is complete' in checked(*args)
@@ -60,7 +60,7 @@ def carry(h, old, new):
 def in_one_step(h):
     """nothing is retired while no host runs the new image"""
     edit('new.toml', 'early.toml', ('acl = [', 'acl = [{ require = "readers" }, '))
-    until(lambda: 'matches none of the 1 measurements' in (said := run(*rotation('old.toml', 'early.toml', '--keep-state', '--timeout', '2'))).err
+    until(lambda: 'matches none of the 1 measurements' in (said := run(*rotation('old.toml', 'early.toml', '--timeout', '2'))).err
           and said.status == 3, 'the rotation to name the clause')
     fails(3, 'and 2 must be', *retire(h, 'old.toml', 'early.toml', '--timeout', '1'))
     checked('put', 'old.toml', '8', 'Petrel', *client('old'))
@@ -81,7 +81,7 @@ def restart(h):
     """hosts restart with the new image one by one; the old one is not dropped before a quorum has"""
     h.boot(h.hosts[0], 'new')
     checked('committee', 'both.toml', '--wait', *WAIT)
-    fails(3, '0 members are ready', *rotation('both.toml', 'new.toml', '--keep-state', '--timeout', '3'))
+    fails(3, '0 members are ready', *rotation('both.toml', 'new.toml', '--timeout', '3'))
     checked('put', 'both.toml', '9', 'Skua', *client('old'))
     h.boot(h.hosts[1], 'new')
     checked('committee', 'both.toml', '--wait', *WAIT)
@@ -117,7 +117,7 @@ def trusted_operator(h):
         edit(host.folder / 'node.toml', host.folder / 'node.toml', ('components = [', 'components = [{ file = "../../attested.toml" }, '))
         host.start('--found')
     checked('put', 'attested.toml', '7', 'Albatross', *client('new'))
-    checked(*rotation('attested.toml', 'plain.toml', '--keep-state'))
+    checked(*rotation('attested.toml', 'plain.toml'))
     fails(1, CHANGED, 'put', 'attested.toml', '9', 'secret', *client('new'))
     fails(1, CHANGED, 'get', 'attested.toml', '7', *client('new'))
     assert checked('get', 'plain.toml', '7', *WAIT).strip() == 'Albatross'
