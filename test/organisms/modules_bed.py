@@ -24,6 +24,7 @@ MODULES = ('atlas', 'almanac', 'chronicle', 'compute', 'randomness')
 FILE, WORKLOAD = 'superchain.toml', Path(ROOT, 'organisms/compute/example.workload.toml')
 WAIT = ('--timeout', int(PATIENCE))
 OPERATOR = ('--key', 'operator.key', *WAIT)
+PROVIDERS = ('first.key', 'second.key')  # of randomness; the example's keys work only on loopback
 CAPACITY = 2  # workloads that the provider has room for
 
 
@@ -43,7 +44,10 @@ class Scene:
 
     def lay_out_host(self, i):
         os.makedirs(f'hosts/{i}')
-        components = ', '.join(f'{{ file = "../../{FILE}", component = "{c}" }}' for c in (*MODULES, 'ticket_issuer'))
+        supply = ', '.join(f'{{ source = {n}, key = "{os.path.abspath(key)}" }}' for n, key in enumerate(PROVIDERS))
+        settings = {'randomness': f', settings = {{ supply = [{supply}] }}'}
+        components = ', '.join(f'{{ file = "../../{FILE}", component = "{c}"{settings.get(c, "")} }}'
+                               for c in (*MODULES, 'ticket_issuer'))
         Path(f'hosts/{i}/node.toml').write_text(
             f'key = "node.key"\nlisten = "{self.listen[i]}"\ndir = "state"\ncomponents = [{components}]\n')
         return facts('key', 'new', f'hosts/{i}/node.key')['peer'] + '@' + self.listen[i]
@@ -56,6 +60,10 @@ class Scene:
                                (r'(card_max_age) *= \d+', 86400000)):
             text = re.sub('^' + pattern, rf'\1 = {value}', text, flags=re.S | re.M)
         text = re.sub(r'(?m)^(trust|quorum|public) *=.*\n', '', text)
+        text = re.sub(r'(?m)^\[\[randomness\.sources]]\n(.+\n)+', '', text)
+        for key in PROVIDERS:
+            facts('key', 'new', key)
+            text += run('randomness', 'source', '--key', key)[1]
         Path(FILE).write_text(re.sub(r'(?m)^(?=committee)', 'trust = "all"\npublic = "write"\n', text))
         shutil.copy(Path(ROOT, 'examples/price-feed.toml'), '.')
 
