@@ -170,9 +170,13 @@ def killed(up, folder, it):
 def lapsed(up, folder, it):
     """its own ticket ends and all members refuse it: it grows old, and goes on with the next one"""
     r = it['replica']
+    # A node renews its tickets, unless the issuer has revoked one of the same bearer.
+    spare = json.loads(checked('tickets', 'request', up.file, '--key', r.bearer.key, '--aud', 'atlas', '--json'))
+    checked('tickets', 'revoke', up.file, '--key', up.key, '--jti', spare['claims']['jti'])
     r.bearer.issue(up, '--seconds', '4')
     until(lambda: 'expired' in r.said().get('why', ''), 'all members to refuse it')
     until(lambda: (r.said().get('age_ms') or 0) > 12000, 'it to grow old')
+    assert 'a ticket is due and was not renewed' in r.logged()
     assert r.list(it['reader'])[0] == 0, 'what is certified is no secret that ends'
     assert r.list(it['reader'], '--max-age', '5', timeout=5)[0] != 0
     note(until(r.said, 'its status')['why'])
