@@ -91,6 +91,8 @@ def undecided(folder):
 
         status, _, lines = until(lambda: (r := run('status', up.dir))[0] == 1 and r, 'blocked writes')
         assert 'rule Act in entry' in lines[0] and 'no majority' not in lines[0], lines
+        until(lambda: [row['verdict'] for c in components(up) for row in c['conduct']].count('not_signing') >= 4,
+              'the others to miss their signatures')
         problems = until(lambda: len(found := findings(up)) == 2 and found, 'doctor to name both')
         assert all(f['verdict'] == 'problem' and 'rule Act' in f['what'] and 'restart' in f['next'] for f in problems), problems
         assert 'this host is unlucky' not in str(components(up)), "an author's text may quote data, and status is public"

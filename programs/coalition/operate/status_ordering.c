@@ -137,14 +137,16 @@ static void ordering_judge(struct ordering_review *r, const json_t *row)
                 r, "ask its owner to check its clients and its program; if this lasts,", peer));
 }
 
-/* The verdict already names a member that says it has no vote, and one that is not linked. */
+/* The verdict already names a member that says it has no vote or has not finished a rule, and one
+ * that is not linked. */
 static void ordering_find_conduct(struct ordering_review *r, const struct health *h, json_t *rows)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
 
         (void)ordering_label(r, row);
-        if (h->members[i].component == NULL || h->verdict.members[i].votes ||
+        if (h->members[i].component == NULL ||
+            (h->verdict.members[i].votes && !h->members[i].said->is_undecided_own) ||
             flag_at(row, "floods"))
             ordering_judge(r, row);
     }
