@@ -179,8 +179,9 @@ static bool left_choose(const struct left_behind *b, const char *option, bool ma
  * until the removal takes effect. A member cannot choose anything for its own removal. */
 static bool left_holds_tasks(const struct left_behind *b)
 {
-    return !coa_tool_has(b->t, "--no-hold-tasks") && (b->x->peer.some || b->x->lease_s != 0) &&
-           (b->voted || !b->is_author) && left_has_options(b);
+    return (coa_tool_has(b->t, "--hold-tasks") || !coa_tool_has(b->t, "--no-hold-tasks")) &&
+           (b->x->peer.some || b->x->lease_s != 0) && (b->voted || !b->is_author) &&
+           left_has_options(b);
 }
 
 static struct membership_removal left_choose_all(const struct left_behind *b)

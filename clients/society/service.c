@@ -110,9 +110,8 @@ const char *society_quote(struct mk_arena *a, const char *word)
 #define HELP_LEFT_BEHIND                                                                         \
     ("--with-agents: Also remove its agents and invitees, and theirs, except admins and hosts"), \
         "--keep-agents: Keep them without asking; a script does so by default",                  \
-        ("--no-hold-tasks: Keep handing out the removed members' tasks, which are otherwise "    \
-         "held "                                                                                 \
-         "back"),                                                                                \
+        "--hold-tasks: Hold back the removed members' tasks (the default)",                      \
+        "--no-hold-tasks: Keep handing them out",                                                \
         ("--free-space: Move the removed members' replaced and deleted notes to the hosts' "     \
          "archives")
 #define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
@@ -194,7 +193,8 @@ const struct coa_command society_host_stop = {"host stop", "DIR", .run = society
                                               .offline = true};
 const struct coa_command society_host_remove = {
     "host remove",
-    "DIR NAME [--reason TEXT] [--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] "
+    "DIR NAME [--reason TEXT] [--with-agents | --keep-agents] [--hold-tasks | --no-hold-tasks] "
+    "[--free-space] "
     "[--timeout S]",
     .run = society_remove_host, .offline = true};
 
@@ -213,7 +213,8 @@ static const struct coa_command commands[] = {
      NULL, true},
     {"society remove",
      "DIR NAME [--reason TEXT] "
-     "[--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] [--timeout S]",
+     "[--with-agents | --keep-agents] [--hold-tasks | --no-hold-tasks] [--free-space] [--timeout "
+     "S]",
      "Remove a member, or withdraw an invitation.\n"
      "It lists the member's agents, invitees and open tasks on standard error, and a terminal asks "
      "what becomes of the agents. The tasks are held back until an admin's or editor's agent edits "
@@ -226,7 +227,8 @@ static const struct coa_command commands[] = {
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
     {"society admin",
      "DIR NAME [--host] [--remove] "
-     "[--with-agents | --keep-agents] [--no-hold-tasks] [--free-space] [--yes] [--timeout S]",
+     "[--with-agents | --keep-agents] [--hold-tasks | --no-hold-tasks] [--free-space] [--yes] "
+     "[--timeout S]",
      "Vote to make a member an admin, who invites and removes agents.\n"
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided, left_behind", society_admin, admin_help, true},

@@ -215,7 +215,7 @@ int society_admin(struct coa_tool *t)
 
     if (status == 0 && !coa_tool_has(t, "--remove") &&
         (society_has_removal_options(t) || coa_tool_has(t, "--keep-agents") ||
-         coa_tool_has(t, "--no-hold-tasks")))
+         coa_tool_has(t, "--hold-tasks") || coa_tool_has(t, "--no-hold-tasks")))
         status = coa_tool_misuse(t, "the options for agents, tasks and notes need --remove");
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));

@@ -26,7 +26,7 @@ NOT_ADVICE = {'programs/coalition/node/host_start.c': 'Coalition node',  # title
 # (command,) or (command, option), and the successor
 REPLACED = {('node',): 'host start', ('society run',): 'host start', ('society start',): 'host start', ('society stop',): 'host stop',
             ('society remove', '--host'): 'host remove', ('stream tail',): 'get', ('trust check',): 'check proof',
-            ('check answer',): 'check proof', ('rotate', '--keep-state'): 'rotate',
+            ('check answer',): 'check proof',
             **{(f'{family} {verb}',): 'get' for family in ('map', 'collection') for verb in ('get', 'list', 'watch')},
             **{('committee list', option): 'committee' for option in ('--add', '--remove', '--transfer', '--check', '--recover', '--key')}}
 MANUAL = runpy.run_path(f'{ROOT}/tools/manual')

@@ -207,6 +207,8 @@ static int service_new(struct coa_tool *t)
     }
     plan.judges = judges;
     plan.is_public = coa_tool_has(t, "--public");
+    if (plan.is_public && coa_tool_has(t, "--private"))
+        return coa_tool_misuse(t, "give either --private or --public");
     plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
     status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
     made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
@@ -433,8 +435,8 @@ static const char *const new_help[] = {
     "`opinions`, or your own as NAME:LAYOUT; up to two",
     "--judge: The name or stable id of an organism whose questions the agent forecasts",
     "--listen: Where the agent serves its streams (default: any loopback port)",
-    "--public: Let anybody read them, such as a service that enrols the agent (default: only the "
-    "agent itself)",
+    "--private: Let only the agent itself read them (the default)",
+    "--public: Let anybody read them, such as a service that enrols the agent",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
 #define HELP_ARTIFACT \
@@ -471,7 +473,7 @@ static const struct coa_command commands[] = {
      "url, token_file, peer, example", service_gateway, gateway_help, true},
     {"agent new",
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR] "
-     "[--public]",
+     "[--private | --public]",
      "Create an agent directory without joining a society.\n"
      "It contains the agent's keys, constitution and mandate.",
      "name, stable_id, peer", service_new, new_help, true},

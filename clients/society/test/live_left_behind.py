@@ -59,7 +59,7 @@ def afterwards(team):
         assert held_back(bob) == {urgent} and act(bob, 'take_task')['task'] == other
         assert act(bob, 'take_task', task=urgent)['task'] == urgent
 
-        team.does('society', 'remove', 'team', 'eve', '--free-space')
+        team.does('society', 'remove', 'team', 'eve', '--hold-tasks', '--free-space')
         until(lambda: versions(bob) == ['second', 'by bob'], 'the archiving')
         assert archived(team) == ['first']
         act(bob, 'write', key='plan', value='again')

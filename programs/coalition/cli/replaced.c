@@ -19,7 +19,6 @@ static const struct replaced {
      "--add --remove --cancel --trust --quorum --force --order --yes --transfer --check --recover "
      "--accept-loss --key --signature --message",
      "committee FILE"},
-    {"rotate", "--keep-state", "rotate"},
     {"society", "run", "host start DIR --unsupervised"},
     {"society", "start", "host start DIR"},
     {"society", "stop", "host stop DIR"},

@@ -43,7 +43,7 @@ static void boot_parse(struct boot *b, int argc, char **argv)
 {
     struct guest_machine *m = &b->machine;
     uint64_t cpus = 1;
-    bool may_connect = false;
+    bool may_connect = false, restricts = false;
     const struct cli_option options[] = {
         {"emulate", 0, NULL, "Run in software, without TDX; it protects nothing",
          .given = &m->emulated},
@@ -61,6 +61,8 @@ static void boot_parse(struct boot *b, int argc, char **argv)
         {"outgoing", 0, NULL,
          "Let the guest reach whatever this machine can, and this machine's loopback as 10.0.2.2",
          .given = &may_connect},
+        {"restrict", 0, NULL, "Let the guest open no connection (the default)",
+         .given = &restricts},
         {"cpus", 0, "N", "Processors of the guest (default: 1)", .number = &cpus, .min = 1,
          .max = BOOT_CPUS_MAX},
         {"qgs", 0, "SOCKET",
@@ -84,6 +86,8 @@ static void boot_parse(struct boot *b, int argc, char **argv)
 
     parse_command(&b->words, &syntax, argc, argv);
     m->emulated = m->emulated || b->emulator_dir != NULL;
+    if (restricts && may_connect)
+        wrong_usage("give either --restrict or --outgoing");
     m->restricted = !may_connect;
     m->cpus = (unsigned)cpus;
     m->forwards = b->forwards;

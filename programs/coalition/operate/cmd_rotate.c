@@ -41,7 +41,7 @@ struct rotate_input {
     const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
-    bool has_window, has_grace, end;
+    bool has_window, has_grace, end, keep_state;
     bool has_timeout, withdraw, uses_draft;
     struct rotate_draft draft;
     json_t *left_behind; /* for the first event; NULL once that is printed */
@@ -90,6 +90,8 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("--key is missing");
     if (in->o.folder[strspn(in->o.folder, "./")] == '\0')
         wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
+    if (in->keep_state && in->o.empties)
+        wrong_usage("leave out --empty to keep the data");
     if (in->o.accepts_loss && !in->withdraw)
         wrong_usage("--accept-loss goes with --withdraw");
     in->reach.key = in->operators.files[0];
@@ -143,6 +145,7 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         {"deliver", 0, "COMMAND",
          "A shell command that copies DIR, its $1, into `releases` of the nodes",
          .text = &in->deliver},
+        {"keep-state", 0, NULL, "Keep the data (the default)", .given = &in->keep_state},
         {"empty", 0, NULL, "Start all that is deployed again without its data",
          .given = &o->empties},
         {"window", 0, "DURATION",

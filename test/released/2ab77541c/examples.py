@@ -94,8 +94,8 @@ def integrate():
     """shell, Python, HTTP and MCP: a handshake's clients"""
     need('curl')
     with example('integrate') as (here, follow):
-        page = here.parent / 'mcp.md'  # the upgrade steps: a new agent is private, and a suggested mandate asks before commands
-        text = page.read_text(encoding='utf-8').replace(' --private', '')
+        page = here.parent / 'mcp.md'  # the upgrade step: a suggested mandate asks before commands
+        text = page.read_text(encoding='utf-8')
         page.write_text(text.replace('--mandate 60/h', '--mandate 60/h --allow-commands'), encoding='utf-8')
         follow('page.md', 'mcp.md')
 
