@@ -254,12 +254,14 @@ def suggestions(_):
             'society nwe team --at x': '`coalition society new`?', 'host serve x': '`coalition host start`?',
             'society restore x --accept-loss': '`coalition restore`?', 'society join x': '`coalition agent join`?',
             'tickets isue x': '`coalition tickets issue`?', 'check prof': '`coalition check proof`?',
-            'status x --jsno': '`--json`?', 'status x -json': '`--json`?', 'agent new a --ouput=b': '`--output`?',
+            'status x --jsno': '`--json`?', 'agent new a --ouput=b': '`--output`?',
             'get x --pr y': 'ambiguous (did you mean', 'x' * 100: 'x"; `coalition --help`',
             'society new team': 'see `coalition society new --help`', 'key new': 'see `coalition key new --help`',
             'society new team --at': 'see `coalition society new --help`',
             'society new A/B --at x': 'see `coalition society new --help`'}.items():
         refused(2, part, *line.split())
+    status, out, lines = run('status', 'x', '-json')  # it begins with -j, so the error is also JSON
+    assert status == 2 and '`--json`?' in lines[0] and json.loads(out)['error']['message'] == lines[0], (out, lines)
 
 
 def spellings(folder):
